@@ -3,6 +3,7 @@
 //! Without I/O:
 //! - `settings`: the connector's settings; `types`: column types; `events`: records and their schemas
 //! - `offset`: stored positions; `start`: what a task does first; `stream`: from messages of `pgoutput` to records
+//! - `tables`: which tables are published and copied
 //!
 //! With I/O:
 //! - `database`: catalog, publication, slot, snapshot and replication; `task`: the connector
@@ -16,6 +17,7 @@ mod offset;
 mod settings;
 mod start;
 mod stream;
+mod tables;
 mod task;
 mod types;
 

@@ -5,6 +5,7 @@
 //! | none | missing | create the slot, copy its snapshot |
 //! | none, or unfinished snapshot | exists | copy the present rows, then stream from the slot's position |
 //! | any | missing, or ahead of it | fatal, unless `snapshot.mode=when_needed` copies the rows again |
+//! | any | missing, with `slot.drop.on.stop` | as without an offset |
 //! | finished | at or behind it | stream from the offset |
 //!
 //! A repeated snapshot is followed by all changes since the first attempt: a row that was written to Kafka then may have been
@@ -29,6 +30,8 @@ pub struct Situation {
     /// `offset.mismatch.strategy=trust_greater_lsn`.
     pub trusts_slot: bool,
     pub is_exactly_once: bool,
+    /// `slot.drop.on.stop`, with which a missing slot is expected.
+    pub drops_slot: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +48,8 @@ pub enum Start {
     Stream(Offset),
 }
 
-const REMEDY: &str = "Delete the connector's offsets to begin again, or set snapshot.mode=when_needed";
+const REMEDY: &str = "Delete the connector's offsets to begin again, or set snapshot.mode=when_needed. A new \
+                      snapshot does not remove the rows that were deleted meanwhile, so empty the copies first";
 
 impl Situation {
     /// Decides how the task starts. The caller puts the name of the slot before the message of a failure, so
@@ -61,11 +65,18 @@ impl Situation {
             (None, Some(slot)) if wants_snapshot => Ok(Start::Snapshot(slot)),
             (None, Some(slot)) => Ok(Start::Stream(Offset::at(slot))),
             (Some(_), None) if self.mode == SnapshotMode::WhenNeeded => Ok(Start::NewSlotAndSnapshot),
+            (Some(_), None) if self.drops_slot => Situation { stored: None, ..*self }.start(),
             (Some(_), None) => Err(Failure::fatal(format!(
                 "it does not exist, but an offset is stored; a new slot would skip the changes since then. {REMEDY}"
             ))),
             (Some(stored), Some(slot)) => self.resume(stored, slot),
         }
+    }
+
+    /// Whether the slot lacks changes that have followed the stored offset.
+    pub fn has_lost_changes(&self) -> bool {
+        let Some(stored) = self.stored else { return false };
+        self.has_diverged || self.slot.is_none_or(|slot| slot > stored.start())
     }
 
     fn resume(&self, stored: Offset, slot: Lsn) -> Result<Start, Failure> {
@@ -81,14 +92,16 @@ impl Situation {
             (SnapshotMode::WhenNeeded, _) if has_gap || is_from_other_log => Ok(Start::Snapshot(slot)),
             _ if has_gap => Err(Failure::fatal(format!(
                 "it has advanced to {confirmed}, beyond the stored offset {offset}, so changes may be missing; another \
-                 client may use it. {REMEDY}, or accept the gap with offset.mismatch.strategy=trust_greater_lsn"
+                 client may use it. {REMEDY}. offset.mismatch.strategy=trust_greater_lsn continues without \
+                 those changes"
             ))),
             _ if is_from_other_log => Err(Failure::fatal(format!(
                 "the stored offset {offset} is not in this server's log; it is from another server, or a failover has \
                  lost changes before it. {REMEDY}"
             ))),
             (SnapshotMode::NoData, After::PartOfSnapshot) => Err(Failure::fatal(
-                "its snapshot is unfinished. Set snapshot.mode=initial, or delete the connector's offsets",
+                "its snapshot is unfinished. Set snapshot.mode=initial to finish it; deleting the connector's \
+                 offsets instead leaves the remaining rows out",
             )),
             (_, After::PartOfSnapshot) => Ok(Start::Snapshot(slot)),
             (SnapshotMode::Always, _) => Ok(Start::Snapshot(stored.start().max(slot))),
@@ -115,6 +128,7 @@ mod tests {
             has_diverged: false,
             trusts_slot: false,
             is_exactly_once: false,
+            drops_slot: false,
         }
     }
 
@@ -145,6 +159,10 @@ mod tests {
         let usual = situation(Initial, Some(After::Commit), Some(40));
         assert!(Situation { end_of_log: 49, ..usual }.start().is_err());
         assert!(Situation { has_diverged: true, ..usual }.start().is_err());
+        assert_eq!(
+            Situation { slot: None, drops_slot: true, ..usual }.start(),
+            Ok(Start::NewSlotAndSnapshot)
+        );
         let repeated = Situation { mode: WhenNeeded, slot: Some(60), trusts_slot: true, ..usual };
         assert_eq!(repeated.start(), Ok(Start::Snapshot(60)));
         let accepted = Situation { slot: Some(60), trusts_slot: true, ..usual }.start();

@@ -10,21 +10,28 @@
 use std::rc::Rc;
 
 use klamm_connect_api::{
-    Batch, Connector, Context, Failure, Fields, Paused, Problem, Setting, Settings, Source, SourceOffset,
+    Action, Batch, Connector, Context, Failure, Fields, Paused, Problem, Setting, Settings, Source,
+    SourceOffset,
 };
 use klamm_connect_postgres::connection::Connection;
-use tracing::info;
+use tracing::{info, warn};
 
-use crate::database::{Snapshot, Streaming, TaskMetrics, Timeline, clock, probe, publication, slot};
+use crate::database::{
+    Snapshot, Streaming, TaskMetrics, Timeline, action, clock, probe, publication, session, slot,
+};
 use crate::events::Events;
 use crate::offset::{After, Lsn, Offset, lsn_text, partition};
-use crate::settings::supported::{COLUMNS, MESSAGES, MISMATCH, SCHEMAS, SNAPSHOT_MODE, TABLES, TOPIC_PREFIX};
-use crate::settings::{Options, SETTINGS, SnapshotMode, conflicts};
+use crate::settings::operation::{self, DROP_SLOT, ON_SCHEMA_CHANGE};
+use crate::settings::supported::{MISMATCH, SNAPSHOT_MODE, TOPIC_PREFIX};
+use crate::settings::{self, Options, SETTINGS, SnapshotMode};
 use crate::start::{Situation, Start};
+use crate::tables::{Ledger, Signal};
 use crate::types::uuid_text;
 
 /// The version of UUIDs that consist of random bits.
 const RANDOM_UUID_VERSION: u128 = 4;
+const LOST_CHANGES: &str = "The changes since the stored offset are not available. A snapshot does not remove \
+                            the rows that were deleted meanwhile, so consumers may keep them";
 
 /// Replaces `io.debezium.connector.postgresql.PostgresConnector`.
 pub struct PostgresSource {
@@ -32,7 +39,10 @@ pub struct PostgresSource {
     partition: Fields,
     /// The server and timeline that are added to each offset. `None` with `snapshot.mode=initial_only`.
     timeline: Option<Timeline>,
+    ledger: Ledger,
     phase: Phase,
+    /// Whether a call has failed. The task is then closed to be restarted, and keeps its slot.
+    has_failed: bool,
     context: Context,
     metrics: TaskMetrics,
 }
@@ -56,12 +66,37 @@ impl Connector for PostgresSource {
     const SETTINGS: &'static [Setting] = SETTINGS;
 
     fn check(settings: &Settings) -> Vec<Problem> {
-        conflicts(settings, &[SCHEMAS, TABLES, COLUMNS, MESSAGES])
+        let mut problems = settings::problems(settings);
+        problems.extend(operation::problems(settings));
+        problems
     }
 
-    async fn probe(settings: &Settings, _context: &Context) -> Vec<Problem> {
+    fn warnings(settings: &Settings) -> Vec<Problem> {
+        let mut warnings = settings::warnings(settings);
+        warnings.extend(operation::warnings(settings));
+        warnings
+    }
+
+    async fn act(
+        action: &Action,
+        settings: &Settings,
+        _context: &Context,
+    ) -> Result<serde_json::Value, Failure> {
+        if action.name != "snapshot" {
+            return Err(action.unknown());
+        }
+        let options = Rc::new(Options::new(settings)?);
+        let events = Events::new(options.clone(), "");
+        Box::pin(action::snapshot(&options, &events, &action.arguments)).await
+    }
+
+    async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {
         // Validation has already reported invalid filters.
         let Ok(options) = Options::new(settings) else { return Vec::new() };
+        let options = options.in_context(context);
+        if let Some(problem) = settings::invalid_avro_names(&options, &context.properties) {
+            return vec![problem];
+        }
         match Box::pin(probe::check(&options)).await {
             Ok(()) => Vec::new(),
             Err(problem) => vec![problem],
@@ -73,7 +108,8 @@ impl Connector for PostgresSource {
         _context: &Context,
         changes: &[SourceOffset],
     ) -> Result<bool, Failure> {
-        let prefix = settings.text(&TOPIC_PREFIX);
+        let options = Options::new(settings)?;
+        let prefix = options.text(&TOPIC_PREFIX);
         // Offsets of other partitions, such as those of an earlier prefix, can only be deleted.
         for change in changes {
             let Some(offset) = &change.offset else { continue };
@@ -81,19 +117,22 @@ impl Connector for PostgresSource {
                 return Err(Failure::fatal(format!(r#"the partition must be {{"server":"{prefix}"}}"#)));
             }
             Offset::from_fields(offset)?;
+            Ledger::from_fields(offset)?;
         }
         Ok(true)
     }
 
     async fn open(settings: &Settings, context: &Context) -> Result<PostgresSource, Failure> {
-        let options = Rc::new(Options::new(settings)?);
-        let partition = partition(settings.text(&TOPIC_PREFIX));
+        let options = Rc::new(Options::new(settings)?.in_context(context));
+        let partition = partition(options.text(&TOPIC_PREFIX));
         let metrics = TaskMetrics::new(&context.metrics, &options);
         let mut source = PostgresSource {
             options,
             partition,
             timeline: None,
+            ledger: Ledger::default(),
             phase: Phase::Finished,
+            has_failed: false,
             context: context.clone(),
             metrics,
         };
@@ -108,6 +147,11 @@ impl Connector for PostgresSource {
         if let Phase::Streaming(streaming) = self.phase {
             streaming.close().await;
         }
+        let has_slot = self.options.snapshot_mode != SnapshotMode::InitialOnly;
+        let drops_slot = has_slot && self.options.settings.flag(&DROP_SLOT) && !self.has_failed;
+        if drops_slot && let Err(failure) = Box::pin(slot::remove(&self.options)).await {
+            warn!("Cannot drop the replication slot: {failure}");
+        }
     }
 }
 
@@ -118,10 +162,51 @@ impl Source for PostgresSource {
     }
 
     async fn poll(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        let outcome = self.fill(batch).await;
+        self.has_failed |= outcome.is_err();
+        outcome
+    }
+
+    async fn paused(&mut self) -> Result<Paused, Failure> {
+        match std::mem::replace(&mut self.phase, Phase::Paused) {
+            Phase::Streaming(streaming) => {
+                streaming.close().await;
+                self.timeline = None;
+                self.metrics.connected.set(0.0);
+            }
+            Phase::Paused => self.metrics.watch_paused_slot(&self.options).await,
+            // A snapshot keeps its connection, because its transaction must stay open.
+            Phase::Snapshot(mut phase) => {
+                phase.snapshot.give_way(&mut self.ledger).await;
+                self.phase = Phase::Snapshot(phase);
+            }
+            Phase::Finished => self.phase = Phase::Finished,
+        }
+        Ok(Paused::Stay)
+    }
+
+    async fn committed(&mut self, offsets: &[SourceOffset]) -> Result<(), Failure> {
+        let Phase::Streaming(streaming) = &self.phase else { return Ok(()) };
+        let Some(last) = offsets.iter().rfind(|committed| committed.partition == self.partition) else {
+            return Ok(());
+        };
+        let Some(fields) = &last.offset else { return Ok(()) };
+        let outcome = streaming.committed(Offset::from_fields(fields)?).await;
+        self.has_failed |= outcome.is_err();
+        outcome
+    }
+}
+
+impl PostgresSource {
+    async fn fill(&mut self, batch: &mut Batch) -> Result<(), Failure> {
         let offset = match &mut self.phase {
-            Phase::Streaming(streaming) => streaming.poll(&mut batch.records, &mut self.metrics).await?,
+            Phase::Streaming(streaming) => {
+                streaming.poll(&mut batch.records, &mut self.metrics, &mut self.ledger).await?
+            }
             Phase::Snapshot(phase) if phase.snapshot.offset.after == After::PartOfSnapshot => {
                 let SnapshotPhase { snapshot, events } = &mut **phase;
+                snapshot.give_way(&mut self.ledger).await;
+                self.ledger.encode();
                 snapshot.poll(events, &mut batch.records).await?;
                 self.metrics.rows.add(batch.records.len());
                 // The end of the snapshot must be stored even if the tables were empty.
@@ -140,38 +225,25 @@ impl Source for PostgresSource {
             }
         };
         if let Some(mut offset) = offset {
-            if let Some(timeline) = &self.timeline {
-                offset = timeline.add_to(offset);
+            if let Some(timeline) = &mut self.timeline {
+                timeline.refresh().await?;
+                offset = self.ledger.add_to(timeline.add_to(offset));
             }
             batch.set_offset(&self.partition, offset);
         }
         Ok(())
     }
 
-    async fn paused(&mut self) -> Result<Paused, Failure> {
-        match std::mem::replace(&mut self.phase, Phase::Paused) {
-            Phase::Streaming(streaming) => {
-                streaming.close().await;
-                self.metrics.connected.set(0.0);
-            }
-            Phase::Paused => self.metrics.watch_paused_slot(&self.options).await,
-            // A snapshot keeps its connection, because its transaction must stay open.
-            phase => self.phase = phase,
+    /// Opens the first connection of a start.
+    async fn connect(&self) -> Result<Connection, Failure> {
+        let mut connection = session::open(&self.options.connection()).await?;
+        for sql in self.options.initial_statements() {
+            let outcome = connection.query(&sql).await;
+            outcome.map_err(|error| Failure::from(error).context("database.initial.statements"))?;
         }
-        Ok(Paused::Stay)
+        Ok(connection)
     }
 
-    async fn committed(&mut self, offsets: &[SourceOffset]) -> Result<(), Failure> {
-        let Phase::Streaming(streaming) = &self.phase else { return Ok(()) };
-        let Some(last) = offsets.iter().rfind(|committed| committed.partition == self.partition) else {
-            return Ok(());
-        };
-        let Some(fields) = &last.offset else { return Ok(()) };
-        streaming.committed(Offset::from_fields(fields)?).await
-    }
-}
-
-impl PostgresSource {
     async fn stored_offset(&self) -> Result<Option<Offset>, Failure> {
         let fields = self.context.offset(&self.partition).await?;
         fields.as_ref().map(Offset::from_fields).transpose()
@@ -183,12 +255,15 @@ impl PostgresSource {
     }
 
     /// The first phase with `snapshot.mode=initial_only`, which needs neither a slot nor a publication.
-    async fn only_snapshot(&self) -> Result<Phase, Failure> {
+    async fn only_snapshot(&mut self) -> Result<Phase, Failure> {
         let stored = self.stored_offset().await?;
         if stored.is_some_and(|offset| offset.after != After::PartOfSnapshot) {
             return Ok(Phase::Finished);
         }
-        let mut connection = Connection::open(&self.options.connection()).await?;
+        if stored.is_some() {
+            self.options.warnings.set("lost changes", LOST_CHANGES);
+        }
+        let mut connection = self.connect().await?;
         let lsn = slot::end_of_log(&mut connection).await?;
         self.begin_snapshot(connection, lsn, None).await
     }
@@ -204,33 +279,62 @@ impl PostgresSource {
         Ok(())
     }
 
-    async fn first_phase(&mut self, mode: SnapshotMode) -> Result<Phase, Failure> {
+    /// Also returns the fields of the stored offset, which are empty without one.
+    async fn situation(
+        &mut self,
+        connection: &mut Connection,
+        mode: SnapshotMode,
+    ) -> Result<(Situation, Fields), Failure> {
         let options = &*self.options;
-        let context = &self.context;
-        let mut connection = Connection::open(&options.connection()).await?;
-        probe::check_wal_level(&mut connection).await?;
         // The slot is read first: a task that still uses it could commit a later offset.
-        let confirmed = slot::confirmed(&mut connection, options).await?;
-        let fields = context.offset(&self.partition).await?;
+        let confirmed = slot::confirmed(connection, options).await?;
+        let fields = self.context.offset(&self.partition).await?;
         let stored = fields.as_ref().map(Offset::from_fields).transpose()?;
+        let fields = fields.unwrap_or_default();
         let timeline = self.timeline.insert(Timeline::read(options).await?);
-        let has_diverged = match (&fields, stored) {
-            (Some(fields), Some(stored)) => !timeline.contains(fields, stored.start()),
-            _ => false,
-        };
+        let has_diverged = stored.is_some_and(|stored| {
+            let lsn = stored.start();
+            !timeline.contains(&fields, lsn)
+                || confirmed.is_some_and(|slot| timeline.doubts(&fields, lsn, slot))
+        });
+        self.ledger = Ledger::from_fields(&fields)?;
+        if !timeline.is_named_in(&fields) {
+            self.ledger.forget_tables();
+        }
         let situation = Situation {
             mode,
             slot: confirmed,
             stored,
             has_diverged,
-            end_of_log: slot::end_of_log(&mut connection).await?,
+            end_of_log: slot::end_of_log(connection).await?,
             trusts_slot: options.settings.is(&MISMATCH, "trust_greater_lsn"),
-            is_exactly_once: context.is_exactly_once,
+            is_exactly_once: self.context.is_exactly_once,
+            drops_slot: options.settings.flag(&DROP_SLOT),
         };
+        Ok((situation, fields))
+    }
+
+    async fn first_phase(&mut self, mode: SnapshotMode) -> Result<Phase, Failure> {
+        let options = &self.options.clone();
+        let mut connection = self.connect().await?;
+        probe::check_wal_level(&mut connection).await?;
+        let (situation, fields) = self.situation(&mut connection, mode).await?;
         let start = situation.start().map_err(|failure| slot::named(options, failure))?;
-        publication::prepare(&mut connection, options).await?;
+        if situation.has_lost_changes() {
+            options.warnings.set("lost changes", LOST_CHANGES);
+        }
+        let prepared = publication::prepare(&mut connection, options).await;
+        let inventory = prepared.map_err(|failure| publication::named(options, failure))?;
+        slot::enable_failover(&mut connection, options).await?;
         let temporary_slot = match start {
             Start::Stream(offset) => {
+                // After a takeover, only the tables that this start has published are new.
+                self.ledger.begin_with(&inventory, options);
+                for signal in Signal::from_offset(&fields) {
+                    if let Err(failure) = signal.apply(&mut self.ledger.queue, &inventory) {
+                        warn!("An incremental snapshot of Debezium is not continued: {failure}");
+                    }
+                }
                 return self.begin_streaming(connection, self.new_events(), offset).await;
             }
             Start::Snapshot(lsn) => return self.begin_snapshot(connection, lsn, None).await,
@@ -252,26 +356,34 @@ impl PostgresSource {
     /// `exported` is the name of the snapshot that a new slot has exported. Streaming later continues at
     /// `lsn`.
     async fn begin_snapshot(
-        &self,
+        &mut self,
         connection: Connection,
         lsn: Lsn,
         exported: Option<&str>,
     ) -> Result<Phase, Failure> {
         info!("Starting a snapshot for {}", self.options.text(&TOPIC_PREFIX));
         let snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
+        // The older changes that follow a repeated snapshot can have values from before DDL. The tables of the
+        // earlier attempt reveal that DDL, if it is to be repaired.
+        if !self.options.settings.flag(&ON_SCHEMA_CHANGE) {
+            self.ledger.forget_tables();
+        }
+        self.ledger.begin_with(&snapshot.inventory, &self.options);
         self.metrics.snapshot_running.set(1.0);
         self.metrics.snapshot_completed.set(0.0);
         Ok(Phase::Snapshot(Box::new(SnapshotPhase { snapshot, events: self.new_events() })))
     }
 
     async fn begin_streaming(
-        &self,
+        &mut self,
         connection: Connection,
         events: Events,
         start: Offset,
     ) -> Result<Phase, Failure> {
         info!("Streaming changes for {} from {}", self.options.text(&TOPIC_PREFIX), lsn_text(start.start()));
-        let streaming = Streaming::start(connection, self.options.clone(), events, start).await?;
+        let name = &self.context.connector;
+        let streaming =
+            Streaming::start(connection, self.options.clone(), events, start, name, &mut self.ledger).await?;
         self.metrics.connected.set(1.0);
         Ok(Phase::Streaming(Box::new(streaming)))
     }

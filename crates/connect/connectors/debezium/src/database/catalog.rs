@@ -18,17 +18,16 @@ const IS_VISIBLE: &str = "
     SELECT txid_visible_in_snapshot(next + ((($1::bigint - next) << 32) >> 32), snapshot)
     FROM txid_current_snapshot() snapshot, txid_snapshot_xmax(snapshot) next";
 
-/// All tables but the temporary ones: oid, schema, name, whether it is logged, and whether the role may read
-/// it.
+/// All tables but the temporary ones: oid, schema, name, and whether the role may read it.
 const TABLES: &str = "
-    SELECT c.oid, n.nspname, c.relname, c.relpersistence = 'p',
+    SELECT c.oid, n.nspname, c.relname,
         has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')
     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
     ORDER BY n.nspname || '.' || c.relname COLLATE \"C\"";
 
-/// The columns of the table `$1`: name, type, modifier, whether it is NOT NULL, default, and place in the
-/// key.
+/// The columns of the table `$1`: name, type, modifier, whether it is NOT NULL, default, place in the key,
+/// whether rows can share the key, and whether it is in the index of the replica identity.
 ///
 /// The key is the primary key, or else the unique index without expressions that JDBC lists first.
 const COLUMNS: &str = "
@@ -38,7 +37,11 @@ const COLUMNS: &str = "
         ORDER BY i.indisprimary DESC, i.indisclustered DESC, c.relname LIMIT 1)
     SELECT a.attname, a.atttypid, a.atttypmod, a.attnotnull OR t.typnotnull, pg_get_expr(d.adbin, d.adrelid),
         (SELECT min(place) FROM key, unnest(key.indkey::int2[]) WITH ORDINALITY AS k(number, place)
-         WHERE number = a.attnum AND (place <= key.indnkeyatts OR NOT key.indisprimary))
+         WHERE number = a.attnum AND (place <= key.indnkeyatts OR NOT key.indisprimary)),
+        (SELECT indpred IS NOT NULL OR NOT indisvalid OR NOT indimmediate FROM key),
+        EXISTS (SELECT FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid
+            WHERE c.oid = $1 AND i.indimmediate AND a.attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])
+                AND CASE c.relreplident WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END)
     FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
         LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
     WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
@@ -61,8 +64,6 @@ pub struct CapturedTable {
     pub relation: Relation,
     /// The name in SQL, with the schema.
     pub quoted: String,
-    /// False for an `UNLOGGED` table, whose changes are not in the log.
-    pub is_logged: bool,
     pub is_readable: bool,
 }
 
@@ -82,8 +83,7 @@ pub async fn captured_tables(
         let table = CapturedTable {
             relation: Relation { oid, schema: schema.to_owned(), name: name.to_owned(), columns: Vec::new() },
             quoted: format!("{}.{}", quote_identifier(schema), quote_identifier(name)),
-            is_logged: row.is_true(3),
-            is_readable: row.is_true(4),
+            is_readable: row.is_true(3),
         };
         let place = options.tables.included.position(&format!("{schema}.{name}"))?;
         tables.push((place, table));

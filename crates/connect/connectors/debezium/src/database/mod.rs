@@ -4,20 +4,32 @@
 //! - `coverage`: what a publication leaves out; `timeline`: which server an offset is from
 //! - `snapshot`: copies the tables; `replication`: a stream of frames; `streaming`: batches from it
 //! - [`reread`]: large values that the log lacks; `metrics`: what a task publishes
-//! - [`clock`]: the time, and random ids
+//! - `survey`: the inventory of tables; `watcher`: its changes; `selection`: what a snapshot reads of a table
+//! - `copier`, `incremental`, `chunks`: incremental snapshots; [`action`], `signal_topic`: requests for them
+//! - [`session`]: connections and versions; `status`: warnings; [`clock`]: the time, and random ids
 
+pub mod action;
 pub mod catalog;
+mod chunks;
 pub mod clock;
+mod copier;
 mod coverage;
+mod incremental;
 mod metrics;
 pub mod probe;
 pub mod publication;
 mod replication;
 pub mod reread;
+mod selection;
+pub mod session;
+mod signal_topic;
 pub mod slot;
 mod snapshot;
+mod status;
 mod streaming;
+mod survey;
 mod timeline;
+mod watcher;
 
 pub use metrics::TaskMetrics;
 pub use snapshot::Snapshot;

@@ -5,17 +5,22 @@ use std::time::Duration;
 use klamm_connect_api::{Failure, FailureKind, Problem, Setting};
 use klamm_connect_postgres::connection::Connection;
 
-use super::catalog::{first_row, snapshot_tables};
-use super::publication;
+use super::catalog::{captured_tables, describe, first_row, snapshot_tables};
 use super::slot::{self, Slot};
-use crate::settings::supported::{HOSTNAME, PUBLICATION, SLOT, USER};
+use super::{publication, signal_topic};
+use crate::events::inspect;
+use crate::settings::operation::SIGNAL_SERVERS;
+use crate::settings::supported::{HOSTNAME, PUBLICATION, SLOT, TABLES, USER};
 use crate::settings::{Options, SnapshotMode};
 
 /// Maximum time of each step, because a user waits for the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum number of tables whose columns are checked, for the same reason.
+const INSPECTED_MAX: usize = 200;
 
 /// Returns the first problem.
 pub async fn check(options: &Options) -> Result<(), Problem> {
+    signal_topic::consumer(options).map_err(problem_with(&SIGNAL_SERVERS))?;
     let mut login = options.connection();
     login.connect_timeout = TIMEOUT;
     login.timeout = TIMEOUT;
@@ -27,6 +32,7 @@ pub async fn check(options: &Options) -> Result<(), Problem> {
         let replication = slot::connect(login).await.map_err(problem_with(&USER))?;
         replication.close().await;
         let state = slot::state(&mut connection, options).await.map_err(problem_with(&SLOT))?;
+        slot::wants_failover(&mut connection, options).await.map_err(problem_with(&SLOT))?;
         let has_started_before = !matches!(state, Slot::Missing);
         if has_started_before && options.snapshot_mode != SnapshotMode::Always {
             will_snapshot = false;
@@ -36,6 +42,7 @@ pub async fn check(options: &Options) -> Result<(), Problem> {
     if will_snapshot {
         check_tables(&mut connection, options).await.map_err(problem_with(&USER))?;
     }
+    inspect_tables(&mut connection, options).await.map_err(|failure| Problem::new(&TABLES[0], failure))?;
     connection.close().await;
     Ok(())
 }
@@ -57,13 +64,31 @@ pub async fn check_wal_level(connection: &mut Connection) -> Result<(), Failure>
 /// Hosted servers have their own rules for who may publish, so the statement is tried and rolled back. A lock that it cannot
 /// get at once is no fault of the configuration.
 async fn check_publication(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
-    connection.query("BEGIN; SET LOCAL lock_timeout = 1000").await?;
-    let outcome = publication::prepare(connection, options).await;
+    connection.query("BEGIN").await?;
+    let outcome = publication::rehearse(connection, options).await;
     connection.query("ROLLBACK").await?;
     match outcome {
-        Err(failure) if failure.kind == FailureKind::Transient => Ok(()),
-        outcome => outcome,
+        Ok(warnings) => warnings.iter().for_each(|warning| options.warnings.set(warning, warning)),
+        Err(failure) if failure.kind == FailureKind::Transient => {}
+        Err(failure) => return Err(publication::named(options, failure)),
     }
+    Ok(())
+}
+
+/// Sets the warnings about the columns of the captured tables.
+async fn inspect_tables(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
+    // Reading a default waits for the table's lock. The task gives the same warnings later.
+    connection.query("SET lock_timeout = 1000").await?;
+    for table in captured_tables(connection, options).await?.into_iter().take(INSPECTED_MAX) {
+        let mut relation = table.relation;
+        let description = match describe(connection, &relation).await {
+            Err(failure) if failure.kind == FailureKind::Transient => break,
+            outcome => outcome?,
+        };
+        relation.columns = description.columns.iter().map(|known| known.column.clone()).collect();
+        inspect(relation, &description, options)?;
+    }
+    Ok(())
 }
 
 async fn check_tables(connection: &mut Connection, options: &Options) -> Result<(), Failure> {

@@ -1,93 +1,108 @@
 //! The publication, which selects the tables whose changes PostgreSQL sends.
 
-use klamm_connect_api::Failure;
-use klamm_connect_postgres::connection::{Connection, Row, quote_identifier};
-use tracing::warn;
+use std::time::Duration;
 
-use super::catalog::{CapturedTable, captured_tables};
-use super::coverage::{OPERATIONS, check_operations, check_tables};
-use crate::settings::supported::{PUBLICATION, SKIPPED, VIA_ROOT};
-use crate::settings::{Options, PublicationMode};
+use klamm_connect_api::{Failure, FailureKind};
+use klamm_connect_postgres::connection::Connection;
+use tracing::{info, warn};
 
-/// Returns one row for each table of the publication `$1`, and one if it has none: whether the publication is
-/// for all tables, the table's oid, and its name. Without a publication, there is no row.
-const STATE: &str = "
-    SELECT p.puballtables, r.prrelid, r.prrelid::regclass
-    FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid
-    WHERE p.pubname = $1";
+use super::coverage::{check_operations, check_tables};
+use super::survey;
+use crate::settings::Options;
+use crate::settings::supported::PUBLICATION;
+use crate::tables::publishing::{Planner, Step};
+use crate::tables::{Inventory, some_names};
+
+/// Maximum wait for an exclusive lock. All statements of the application on that table wait behind it.
+const IDENTITY_LOCK_MS: u32 = 100;
+/// Maximum wait for the locks of a publication, which only DDL waits behind. Autovacuum yields after a second.
+const PUBLICATION_LOCK_MS: u32 = 2000;
+/// Pause before the second attempt at a start. The worker makes all further ones by restarting the task.
+const LOCK_PAUSE: Duration = Duration::from_secs(1);
+
+/// Puts the name of the publication before a failure.
+pub fn named(options: &Options, failure: Failure) -> Failure {
+    failure.context(format!("publication {}", options.text(&PUBLICATION)))
+}
 
 /// Creates or updates the publication as `publication.autocreate.mode` says. It must exist before the slot.
-pub async fn prepare(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
-    let name = options.text(&PUBLICATION);
-    apply(connection, options, name).await.map_err(|failure| failure.context(format!("publication {name}")))
-}
-
-async fn apply(connection: &mut Connection, options: &Options, name: &str) -> Result<(), Failure> {
-    let state = connection.query_with(STATE, &[name]).await?.rows;
-    let mut tables = captured_tables(connection, options).await?;
-    tables.retain(|table| table.is_logged);
-    if let Some(sql) = statement(options, &state, &tables)? {
-        connection.query(&sql).await?;
-        for row in &state {
-            let Some(table) = row.get(2) else { continue };
-            if tables.iter().any(|captured| is_row_of(row, captured)) {
-                continue;
+/// Returns the inventory from before that.
+pub async fn prepare(connection: &mut Connection, options: &Options) -> Result<Inventory, Failure> {
+    let before = survey::read(connection, options).await?;
+    let planner = Planner::new(&before, options)?;
+    let (steps, _) = planner.steps()?;
+    for step in &steps {
+        match run(connection, step).await {
+            // The stream does not need the identity of a table that is already published. The task tries
+            // again, and warns.
+            Err(_) if step.publication.is_none() => {}
+            Err(failure) if failure.kind == FailureKind::Transient => {
+                tokio::time::sleep(LOCK_PAUSE).await;
+                run(connection, step).await?;
             }
-            warn!(
-                "The filters remove {table} from the publication {name}, also for other connectors that use it"
-            );
+            outcome => outcome?,
         }
+    }
+    for (table, sql) in planner.removals() {
+        execute(connection, &sql, PUBLICATION_LOCK_MS).await?;
+        warn!(
+            "The filters remove {table} from the publication {}, also for other connectors that use it",
+            options.text(&PUBLICATION)
+        );
     }
     check_operations(connection, options).await?;
-    check_tables(connection, options, &tables).await
+    check_tables(&survey::read(connection, options).await?)?;
+    Ok(before)
 }
 
-/// Whether a row of [`STATE`] is about this table.
-fn is_row_of(row: &Row, table: &CapturedTable) -> bool {
-    row.text(1).parse() == Ok(table.relation.oid)
+/// Like [`prepare`], in a transaction that the caller rolls back, and without exclusive locks. Returns
+/// warnings.
+pub async fn rehearse(connection: &mut Connection, options: &Options) -> Result<Vec<String>, Failure> {
+    let before = survey::read_in_transaction(connection, options).await?;
+    let planner = Planner::new(&before, options)?;
+    let (steps, refusal) = planner.steps()?;
+    let mut identities = Vec::new();
+    let mut statements = Vec::new();
+    for step in steps {
+        identities.extend(step.identities);
+        statements.extend(step.publication);
+    }
+    statements.extend(planner.removals().into_iter().map(|(_, sql)| sql));
+    for sql in &statements {
+        execute(connection, sql, PUBLICATION_LOCK_MS).await?;
+    }
+    check_operations(connection, options).await?;
+    let after = survey::read_in_transaction(connection, options).await?;
+    check_tables(&after)?;
+    let mut warnings = Planner::new(&after, options)?.omissions();
+    warnings.extend(refusal);
+    warnings.extend(planner.broken_tables());
+    if !identities.is_empty() {
+        warnings.push(format!(
+            "PostgreSQL needs a replica identity for updates of a published table, so the task will run {}",
+            some_names(&identities)
+        ));
+    }
+    Ok(warnings)
 }
 
-/// The statement that creates or updates the publication; `None` if it stays as it is.
-fn statement(options: &Options, state: &[Row], tables: &[CapturedTable]) -> Result<Option<String>, Failure> {
-    let name = quote_identifier(options.text(&PUBLICATION));
-    let list = tables.iter().map(|table| table.quoted.as_str()).collect::<Vec<_>>().join(", ");
-    let is_published = |table: &CapturedTable| state.iter().any(|row| is_row_of(row, table));
-    let create = |tables: &str| Ok(Some(format!("CREATE PUBLICATION {name}{tables}{}", parameters(options))));
-    match (options.publication_mode, state.first()) {
-        (PublicationMode::Disabled, None) => {
-            Err(Failure::fatal("it does not exist; create it, or change publication.autocreate.mode"))
-        }
-        (PublicationMode::AllTables, None) => create(" FOR ALL TABLES"),
-        (PublicationMode::NoTables, None) => create(""),
-        (PublicationMode::Filtered, None) if tables.is_empty() => {
-            Err(Failure::fatal("the filters match no table; check table.include.list"))
-        }
-        (PublicationMode::Filtered, None) => create(&format!(" FOR TABLE {list}")),
-        (PublicationMode::Filtered, Some(row)) if row.is_true(0) => Err(Failure::fatal(
-            "it is for all tables, and cannot be filtered; set publication.autocreate.mode=all_tables",
-        )),
-        (PublicationMode::Filtered, Some(_)) if !tables.is_empty() => {
-            let is_current = state.len() == tables.len() && tables.iter().all(is_published);
-            if is_current { Ok(None) } else { Ok(Some(format!("ALTER PUBLICATION {name} SET TABLE {list}"))) }
-        }
-        _ => Ok(None),
+/// Each statement is a transaction, so that no lock is held while the next one is awaited.
+pub async fn run(connection: &mut Connection, step: &Step) -> Result<(), Failure> {
+    for sql in &step.identities {
+        execute(connection, sql, IDENTITY_LOCK_MS).await?;
+        info!("Executed {sql}");
     }
+    if let Some(sql) = &step.publication {
+        execute(connection, sql, PUBLICATION_LOCK_MS).await?;
+        info!("Executed {sql:.1000}");
+    }
+    Ok(())
 }
 
-/// Operations that the user skips are not published, so that tables without a replica identity can still be changed.
-fn parameters(options: &Options) -> String {
-    let mut parameters = Vec::new();
-    if options.settings.flag(&VIA_ROOT) {
-        parameters.push("publish_via_partition_root = true".to_owned());
-    }
-    if options.settings.is_set(&SKIPPED) {
-        let mut published = Vec::new();
-        for (code, name) in OPERATIONS {
-            if !options.skipped.contains(&code) {
-                published.push(name);
-            }
-        }
-        parameters.push(format!("publish = '{}'", published.join(",")));
-    }
-    if parameters.is_empty() { String::new() } else { format!(" WITH ({})", parameters.join(", ")) }
+async fn execute(connection: &mut Connection, sql: &str, lock_ms: u32) -> Result<(), Failure> {
+    // A commit that waits for a synchronous standby would keep its locks.
+    let limited = format!("SET LOCAL lock_timeout = {lock_ms}; SET LOCAL synchronous_commit = local; {sql}");
+    let outcome = connection.query(&limited).await;
+    outcome.map_err(|error| Failure::from(error).context(format!("{sql:.200}")))?;
+    Ok(())
 }

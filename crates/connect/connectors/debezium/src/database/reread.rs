@@ -1,4 +1,4 @@
-//! Reads unchanged large values whose types have no placeholder from their table, because the log lacks them.
+//! Reads unchanged large values from their table, because the log lacks them.
 //!
 //! The result may be newer than the change. The later change then follows in the stream, so a copy ends up right.
 //!
@@ -14,7 +14,6 @@ use klamm_connect_postgres::connection::{Connection, Error, Row, quote_identifie
 
 use super::catalog::await_visibility;
 use crate::events::{Cell, Relation, RelationColumn};
-use crate::settings::supported::REREADS;
 
 /// Two settings that last until the end of the query. The wait for a lock is limited, because a task cannot
 /// stop while it waits. Row security is off, which makes a policy an error: a row that it hides would count
@@ -138,7 +137,7 @@ impl Reread {
             Err(failure) => Err(failure),
         };
         values.map_err(|failure| {
-            let remedy = format!("remove the cause, or set {}=false to lose such values", REREADS.name);
+            let remedy = "remove the cause and restart the task; REPLICA IDENTITY FULL avoids such queries";
             failure.context(format!("cannot read an unchanged large value from {table}")).remedy(remedy)
         })
     }

@@ -6,16 +6,21 @@ use klamm_connect_api::{Failure, FailureKind};
 use klamm_connect_postgres::connection::{Connection, quote_identifier};
 
 use super::catalog::first_row;
+use super::session;
 use crate::offset::{Lsn, lsn_text, parse_lsn};
 use crate::settings::Options;
+use crate::settings::operation::FAILOVER;
 use crate::settings::supported::SLOT;
 
 /// The process of a task that has just stopped needs a moment to release its slot.
 const RELEASE_PAUSE: Duration = Duration::from_millis(20);
 const RELEASE_ATTEMPTS: usize = 150;
+/// The first version whose standbys can keep a copy of a slot.
+const FAILOVER_VERSION: u32 = 17;
 
 const STATE: &str = "
-    SELECT plugin, database = current_database(), active_pid, confirmed_flush_lsn, to_jsonb(s) ->> 'wal_status' = 'lost'
+    SELECT plugin, database = current_database(), active_pid, confirmed_flush_lsn, to_jsonb(s) ->> 'wal_status' = 'lost',
+        to_jsonb(s) ->> 'synced' = 'true' AND pg_is_in_recovery(), to_jsonb(s) ->> 'failover' = 'true'
     FROM pg_replication_slots s WHERE slot_name = $1";
 const END_OF_LOG: &str =
     "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END";
@@ -45,7 +50,7 @@ pub async fn connect(
     mut options: klamm_connect_postgres::connection::Options,
 ) -> Result<Connection, Failure> {
     options.parameters.push(("replication".to_owned(), "database".to_owned()));
-    Ok(Connection::open(&options).await?)
+    session::open(&options).await
 }
 
 pub async fn state(connection: &mut Connection, options: &Options) -> Result<Slot, Failure> {
@@ -56,18 +61,26 @@ pub async fn state(connection: &mut Connection, options: &Options) -> Result<Slo
     let active_process = row.get(2);
     let confirmed = row.text(3);
     let has_lost_log = row.is_true(4);
+    let is_copy_on_standby = row.is_true(5);
+    if is_copy_on_standby {
+        let problem = "this server is a standby with a copy of it, which can be used after the promotion";
+        return Err(named(options, Failure::transient(problem)));
+    }
     if !is_in_this_database {
         let problem = "it does not belong to this database; choose another slot.name";
         return Err(named(options, Failure::fatal(problem)));
     }
     if has_lost_log {
         let problem = "PostgreSQL has removed log that it needs; drop it with pg_drop_replication_slot, \
-                       and delete the connector's offsets or set snapshot.mode=when_needed";
+                       and delete the connector's offsets or set snapshot.mode=when_needed. The new snapshot \
+                       does not remove the rows that were deleted meanwhile, so empty the copies first";
         return Err(named(options, Failure::fatal(problem)));
     }
     if plugin != "pgoutput" {
-        let problem =
-            format!("it uses {plugin}, and cannot be continued with pgoutput; choose another slot.name");
+        let problem = format!(
+            "it uses {plugin}, and cannot be continued with pgoutput. Stop the writes, let its connector catch \
+             up, and begin with another slot.name and without offsets; then drop this slot"
+        );
         return Err(named(options, Failure::fatal(problem)));
     }
     match active_process {
@@ -106,12 +119,56 @@ pub async fn check_start(connection: &mut Connection, options: &Options, start: 
     Ok(())
 }
 
+pub async fn is_standby(connection: &mut Connection) -> Result<bool, Failure> {
+    Ok(first_row(connection, "SELECT pg_is_in_recovery()").await?.is_true(0))
+}
+
+/// Whether the slot should be a failover slot. Warns if the server cannot have one.
+pub async fn wants_failover(connection: &mut Connection, options: &Options) -> Result<bool, Failure> {
+    if !options.settings.flag(&FAILOVER) {
+        return Ok(false);
+    }
+    let is_possible = session::version(connection) >= FAILOVER_VERSION && !is_standby(connection).await?;
+    if !is_possible {
+        let message = "slot.failover needs a primary with PostgreSQL 17 or newer; a failover loses this slot";
+        options.warnings.set(FAILOVER.name, message);
+    }
+    Ok(is_possible)
+}
+
+/// Applies `slot.failover=true` to an existing slot. An administrator's failover slot is never changed back.
+pub async fn enable_failover(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
+    if !wants_failover(connection, options).await? {
+        return Ok(());
+    }
+    let rows = connection.query_with(STATE, &[options.text(&SLOT)]).await?.rows;
+    if rows.iter().any(|row| !row.is_true(6)) {
+        let mut replication = connect(options.connection()).await?;
+        let sql = format!("ALTER_REPLICATION_SLOT {} (FAILOVER true)", quote_identifier(options.text(&SLOT)));
+        first_row(&mut replication, &sql).await.map_err(|failure| named(options, failure))?;
+        replication.close().await;
+    }
+    Ok(())
+}
+
+/// Drops the slot, if it exists.
+pub async fn remove(options: &Options) -> Result<(), Failure> {
+    let mut connection = session::open(&options.connection()).await?;
+    if confirmed(&mut connection, options).await?.is_some() {
+        connection.query_with("SELECT pg_drop_replication_slot($1)", &[options.text(&SLOT)]).await?;
+    }
+    connection.close().await;
+    Ok(())
+}
+
 /// Creates the connector's slot, or a temporary one. PostgreSQL first waits for the transactions that are running.
 pub async fn create(options: &Options, temporary: Option<&str>) -> Result<CreatedSlot, Failure> {
     let mut connection = connect(options.connection()).await?;
     let name = quote_identifier(temporary.unwrap_or(options.text(&SLOT)));
     let kind = if temporary.is_some() { "TEMPORARY LOGICAL" } else { "LOGICAL" };
-    let sql = format!("CREATE_REPLICATION_SLOT {name} {kind} pgoutput EXPORT_SNAPSHOT");
+    let is_failover = temporary.is_none() && wants_failover(&mut connection, options).await?;
+    let parameters = if is_failover { "(SNAPSHOT 'export', FAILOVER true)" } else { "EXPORT_SNAPSHOT" };
+    let sql = format!("CREATE_REPLICATION_SLOT {name} {kind} pgoutput {parameters}");
     let row = first_row(&mut connection, &sql).await.map_err(|failure| named(options, failure))?;
     Ok(CreatedSlot { connection, lsn: require_lsn(row.text(1))?, snapshot: row.text(2).to_owned() })
 }

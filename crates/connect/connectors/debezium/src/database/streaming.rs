@@ -8,26 +8,36 @@ use tokio::time::Instant;
 
 use super::catalog::{await_visibility, describe};
 use super::clock::now_ns;
+use super::copier::Copier;
 use super::metrics::TaskMetrics;
 use super::replication::Replication;
 use super::reread::{Lookup, Reread};
+use super::signal_topic::SignalTopic;
 use super::slot;
+use super::watcher::Watcher;
 use crate::events::{Cell, Events, Relation};
 use crate::offset::{Lsn, Offset};
 use crate::settings::Options;
+use crate::settings::operation::REREAD_ON_KEY_CHANGE;
 use crate::settings::supported::{HEARTBEAT_INTERVAL, HEARTBEAT_QUERY, REREADS};
 use crate::stream::{Capture, Frame, Message};
+use crate::tables::Ledger;
 
 pub struct Streaming {
     options: Rc<Options>,
-    /// An ordinary connection, for the catalog, for large values and for `heartbeat.action.query`.
+    /// An ordinary connection, for the catalog, large values, chunks and `heartbeat.action.query`.
     connection: Connection,
     replication: Replication,
     capture: Capture,
     /// `None` without `heartbeat.interval.ms`.
     next_heartbeat: Option<Instant>,
-    /// `None` with `klamm.reread.unavailable.values=false`.
-    reread: Option<Reread>,
+    reread: Reread,
+    /// `klamm.reread.unavailable.values` and `klamm.reread.on.key.change`.
+    rereads_unavailable: bool,
+    rereads_on_key_change: bool,
+    watcher: Watcher,
+    copier: Copier,
+    signal_topic: Option<SignalTopic>,
     /// Number of changes that the metrics have not counted.
     uncounted_changes: usize,
 }
@@ -38,6 +48,8 @@ impl Streaming {
         options: Rc<Options>,
         events: Events,
         start: Offset,
+        connector: &str,
+        ledger: &mut Ledger,
     ) -> Result<Streaming, Failure> {
         let lsn = start.start();
         let replication =
@@ -46,14 +58,20 @@ impl Streaming {
         let has_heartbeats = options.settings.number(&HEARTBEAT_INTERVAL) > 0;
         let next_heartbeat = has_heartbeats.then(Instant::now);
         let capture = Capture::new(options.clone(), events, start);
-        let reread = options.settings.flag(&REREADS).then(Reread::default);
+        let mut watcher = Watcher::new(options.clone(), connector);
+        watcher.check(&mut connection, ledger).await?;
         Ok(Streaming {
+            reread: Reread::default(),
+            rereads_unavailable: options.settings.flag(&REREADS),
+            rereads_on_key_change: options.settings.flag(&REREAD_ON_KEY_CHANGE),
+            watcher,
+            copier: Copier::new(options.clone()),
+            signal_topic: SignalTopic::start(&options, ledger.queue.next_signal)?,
             options,
             connection,
             replication,
             capture,
             next_heartbeat,
-            reread,
             uncounted_changes: 0,
         })
     }
@@ -63,9 +81,14 @@ impl Streaming {
         &mut self,
         records: &mut Vec<Record>,
         metrics: &mut TaskMetrics,
+        ledger: &mut Ledger,
     ) -> Result<Option<Fields>, Failure> {
         metrics.watch_slot(&mut self.connection, &self.options).await?;
-        let may_end_batch = self.read().await?;
+        if self.copier.has_work(ledger) {
+            let inventory = &self.watcher.inventory;
+            Box::pin(self.copier.advance(&mut self.connection, &mut self.capture, ledger, inventory)).await?;
+        }
+        let may_end_batch = self.read(ledger).await?;
         if !may_end_batch {
             // The records so far stay in `capture` until the next poll.
             return Ok(None);
@@ -77,6 +100,12 @@ impl Streaming {
             let behind_ms = behind_us.max(0) / 1000;
             metrics.behind_ms.set(behind_ms as f64);
         }
+        self.update_queue(ledger).await?;
+        metrics.rows.add(self.copier.deliver(&mut self.capture, ledger, &self.watcher.inventory)?);
+        metrics.remaining_tables.set(ledger.queue.jobs.len() as f64);
+        if ledger.encode() {
+            self.capture.position.repeat_offset();
+        }
         std::mem::swap(records, &mut self.capture.records);
         // The next batch is likely to be as large as this one.
         self.capture.records.reserve(records.len());
@@ -84,11 +113,26 @@ impl Streaming {
         Ok(self.capture.take_offset())
     }
 
+    /// Applies the signals that have arrived, and checks the catalog if that is due.
+    async fn update_queue(&mut self, ledger: &mut Ledger) -> Result<(), Failure> {
+        let mut signals = std::mem::take(&mut self.capture.signals);
+        while let Some((signal, next)) = self.signal_topic.as_mut().and_then(SignalTopic::take) {
+            signals.push(signal);
+            ledger.queue.next_signal = Some(next);
+        }
+        // A signal may name a table that has just been created.
+        if self.watcher.is_due() || !signals.is_empty() {
+            Box::pin(self.watcher.check(&mut self.connection, ledger)).await?;
+        }
+        self.watcher.apply(&signals, ledger);
+        Ok(())
+    }
+
     /// Reads until a batch is full, all that has arrived is read, or the time is over. Returns whether a batch may end there.
-    async fn read(&mut self) -> Result<bool, Failure> {
+    async fn read(&mut self, ledger: &mut Ledger) -> Result<bool, Failure> {
         let mut deadline = Instant::now() + Batch::WAIT;
-        if let Some(heartbeat) = self.next_heartbeat {
-            deadline = deadline.min(heartbeat);
+        for due in [self.next_heartbeat, self.copier.due].into_iter().flatten() {
+            deadline = deadline.min(due);
         }
         let mut bytes = 0;
         let mut time_ns = now_ns();
@@ -96,15 +140,15 @@ impl Streaming {
         loop {
             let records = self.capture.records.len();
             let may_end = self.capture.position.may_end_batch();
-            if may_end && self.options.is_batch_full(records, bytes) {
+            if may_end && (self.options.is_batch_full(records, bytes) || self.capture.is_chunk_due()) {
                 return Ok(true);
             }
             if let Some(frame) = self.replication.frames.pop_front() {
                 bytes += frame.len();
-                self.handle(&frame, time_ns).await?;
+                self.handle(&frame, time_ns, ledger).await?;
                 continue;
             }
-            let has_batch = may_end && records > 0;
+            let has_batch = may_end && (records > 0 || !self.capture.signals.is_empty());
             // The socket is read at least once, even if a heartbeat is already due.
             if has_batch || (has_waited && Instant::now() >= deadline) {
                 return Ok(may_end);
@@ -115,17 +159,20 @@ impl Streaming {
         }
     }
 
-    async fn handle(&mut self, frame: &[u8], now_ns: i64) -> Result<(), Failure> {
+    async fn handle(&mut self, frame: &[u8], now_ns: i64, ledger: &mut Ledger) -> Result<(), Failure> {
         match Frame::decode(frame)? {
             Frame::Data { lsn, message } => {
                 let message = Message::decode(message)?;
+                if let Message::Relation(relation) = &message {
+                    self.watcher.compare(relation, ledger);
+                }
                 if let Some(relation) = self.capture.needs_description(&message)? {
                     Box::pin(self.describe(relation)).await?;
                 }
                 if matches!(message, Message::Change { .. } | Message::Truncate { .. }) {
                     self.uncounted_changes += 1;
                 }
-                match self.lookup(&message) {
+                match self.lookup(&message, ledger) {
                     Some(lookup) => Box::pin(self.reread_and_handle(lsn, message, lookup, now_ns)).await,
                     None => self.capture.handle(lsn, message, now_ns),
                 }
@@ -137,18 +184,31 @@ impl Streaming {
         }
     }
 
-    /// Returns a lookup if the message is an update that lacks large values which have no placeholder.
-    fn lookup<'a>(&self, message: &Message<'a>) -> Option<Lookup<'a>> {
-        let Message::Change { oid, old, new: Some(new), is_update: true } = message else { return None };
-        if self.reread.is_none() || !new.contains(&Cell::Unchanged) {
+    /// Returns a lookup if a change lacks large values for which a placeholder will not do.
+    fn lookup<'a>(&self, message: &Message<'a>, ledger: &Ledger) -> Option<Lookup<'a>> {
+        let Message::Change { oid, old, new: Some(new), is_update } = message else { return None };
+        if !new.contains(&Cell::Unchanged) {
             return None;
         }
         let table = self.capture.table(*oid)?;
-        let indexes = table.unavailable(new, old.as_deref());
+        let old = old.as_deref();
+        // With a row filter, an update can also arrive as an insert. A consumer has no values for either key.
+        let has_new_key = old.is_some() || !is_update;
+        // A row can move to the part of its table that a snapshot has already passed.
+        let mut jobs = ledger.queue.jobs.iter().filter(|job| job.oid == *oid);
+        let may_evade_snapshot = jobs.any(|job| has_new_key || job.surrogate_key.is_some());
+        let indexes: Vec<usize> = if may_evade_snapshot || (has_new_key && self.rereads_on_key_change) {
+            let is_lacking = |index: usize| new[index].or_from(old, index) == Cell::Unchanged;
+            (0..new.len()).filter(|&index| is_lacking(index) && table.uses(index)).collect()
+        } else if self.rereads_unavailable {
+            table.unavailable(new, old)
+        } else {
+            return None;
+        };
         if indexes.is_empty() {
             return None;
         }
-        Lookup::new(&table.relation, &indexes, new, old.as_deref())
+        Lookup::new(&table.relation, &indexes, new, old)
     }
 
     /// Handles an update with the values that it lacks, if the database still has them.
@@ -159,11 +219,9 @@ impl Streaming {
         lookup: Lookup<'_>,
         now_ns: i64,
     ) -> Result<(), Failure> {
-        let values = match (&mut self.reread, self.capture.position.transaction()) {
-            (Some(reread), Some(transaction)) => {
-                reread.values(&mut self.connection, transaction.id, lookup).await?
-            }
-            _ => Vec::new(),
+        let values = match self.capture.position.transaction() {
+            Some(transaction) => self.reread.values(&mut self.connection, transaction.id, lookup).await?,
+            None => Vec::new(),
         };
         // The new binding has the shorter lifetime of the values.
         let mut message = message;

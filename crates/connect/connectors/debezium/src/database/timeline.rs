@@ -19,25 +19,48 @@ pub struct Timeline {
     id: i64,
     /// The earlier timelines, each with the position at which the server has left it.
     history: Vec<(i64, Lsn)>,
-    /// A standby can change its timeline while the task streams, so offsets do not name it.
-    is_standby: bool,
+    /// The connection to a standby, which can change its timeline while the task streams.
+    standby: Option<Connection>,
 }
 
 impl Timeline {
     pub async fn read(options: &Options) -> Result<Timeline, Failure> {
         let mut connection = slot::connect(options.connection()).await?;
-        let is_standby = first_row(&mut connection, "SELECT pg_is_in_recovery()").await?.is_true(0);
+        let is_standby = slot::is_standby(&mut connection).await?;
         let system = first_row(&mut connection, "IDENTIFY_SYSTEM").await?;
         let id = system.text(1).parse().unwrap_or(1);
         // The first timeline has no history file.
         let history = if id > 1 { read_history(&mut connection, id).await? } else { Vec::new() };
-        connection.close().await;
-        Ok(Timeline { system_id: system.text(0).to_owned(), id, history, is_standby })
+        let mut timeline = Timeline { system_id: system.text(0).to_owned(), id, history, standby: None };
+        if is_standby {
+            timeline.standby = Some(connection);
+        } else {
+            connection.close().await;
+        }
+        Ok(timeline)
+    }
+
+    /// Call this between reading changes and [`Timeline::add_to`], so that the timeline contains them.
+    pub async fn refresh(&mut self) -> Result<(), Failure> {
+        if let Some(connection) = &mut self.standby {
+            self.id = first_row(connection, "IDENTIFY_SYSTEM").await?.text(1).parse().unwrap_or(self.id);
+        }
+        Ok(())
     }
 
     pub fn add_to(&self, offset: Fields) -> Fields {
-        let offset = offset.with(SYSTEM_ID, self.system_id.as_str());
-        if self.is_standby { offset } else { offset.with(TIMELINE, self.id) }
+        offset.with(SYSTEM_ID, self.system_id.as_str()).with(TIMELINE, self.id)
+    }
+
+    /// Whether an offset without a timeline, such as Debezium's, is probably from the old primary: it is
+    /// beyond a promotion, although no client has confirmed anything after that to the slot.
+    pub fn doubts(&self, offset: &Fields, lsn: Lsn, confirmed: Lsn) -> bool {
+        offset.get(TIMELINE).is_none() && self.history.iter().any(|(_, end)| (confirmed..lsn).contains(end))
+    }
+
+    /// Whether the offset names this server, so that the oids in it are this server's.
+    pub fn is_named_in(&self, offset: &Fields) -> bool {
+        offset.get(SYSTEM_ID).and_then(Value::as_str) == Some(self.system_id.as_str())
     }
 
     /// Whether the log up to `lsn`, the position of `offset`, is this server's. True if the offset names no server.
@@ -77,7 +100,7 @@ mod tests {
     fn a_promoted_server_contains_the_old_log_only_up_to_its_promotion() {
         let history =
             parse_history("1\t0/50\tno recovery target specified\n\n3\t0/90\tno recovery target specified\n");
-        let server = Timeline { system_id: "7".to_owned(), id: 4, history, is_standby: false };
+        let server = Timeline { system_id: "7".to_owned(), id: 4, history, standby: None };
         for (timeline, lsn, expected) in
             [(1, 0x50, true), (1, 0x51, false), (2, 1, false), (3, 0x90, true), (5, 1, false)]
         {
@@ -91,6 +114,9 @@ mod tests {
             server.contains(&server.add_to(Fields::default()), 0x99)
                 && server.contains(&Fields::default(), 0x99)
         );
+        let doubted = [(0x91, 0x90), (0x90, 0x60), (0x99, 0x91)]
+            .map(|(lsn, confirmed)| server.doubts(&Fields::default(), lsn, confirmed));
+        assert_eq!(doubted, [true, false, false]);
         assert!(!server.contains(&Fields::default().with(SYSTEM_ID, "8"), 1));
     }
 }

@@ -8,9 +8,13 @@ use klamm_connect_api::{Failure, Fields, Record};
 
 use super::pgoutput::Message;
 use super::position::Position;
+use super::window::{Chunk, Window};
 use crate::events::{Cell, Description, Events, Relation, Stamp, Table};
 use crate::offset::{After, Lsn, Offset};
 use crate::settings::Options;
+use crate::settings::operation::signal_table;
+use crate::settings::supported::SLOT;
+use crate::tables::{MESSAGE_PREFIX, Signal};
 
 /// A label of an enum that a row has, but the schema of its column lacks.
 #[derive(PartialEq, Eq, Hash)]
@@ -34,6 +38,12 @@ pub struct Capture {
     origin: Option<(Arc<str>, Lsn)>,
     /// The records of the next batch.
     pub records: Vec<Record>,
+    /// The signals since the last batch. They must be applied before its offset is taken.
+    pub signals: Vec<Signal>,
+    /// The oid of the table of signals, when the stream has described it.
+    signal_oid: Option<u32>,
+    /// Set while a table is copied incrementally.
+    pub window: Option<Window>,
 }
 
 impl Capture {
@@ -47,6 +57,9 @@ impl Capture {
             sought_labels: HashSet::new(),
             origin: None,
             records: Vec::new(),
+            signals: Vec::new(),
+            signal_oid: None,
+            window: None,
         }
     }
 
@@ -89,12 +102,47 @@ impl Capture {
     /// Adds the records of a message, unless they were delivered before the start.
     pub fn handle(&mut self, lsn: Lsn, message: Message<'_>, now_ns: i64) -> Result<(), Failure> {
         let before = self.records.len();
+        let signals_before = self.signals.len();
+        self.update_window(&message);
         // Repeated records are made too, because they count in the transaction's metadata and in the offset.
         let is_new = self.apply(lsn, message, now_ns)?;
         if !is_new {
             self.records.truncate(before);
+            self.signals.truncate(signals_before);
         }
         Ok(())
+    }
+
+    fn update_window(&mut self, message: &Message<'_>) {
+        let Some(window) = &mut self.window else { return };
+        let Some(transaction) = self.position.transaction() else { return };
+        let tx_id = transaction.id as u32;
+        match message {
+            Message::Change { oid, old, new, .. } if *oid == window.oid => {
+                window.change(tx_id, old.as_deref(), new.as_deref());
+            }
+            Message::Relation(relation) if relation.oid == window.oid => window.discard_rows(tx_id),
+            Message::Truncate { oids } if oids.contains(&window.oid) => window.discard_rows(tx_id),
+            _ => {}
+        }
+    }
+
+    /// Whether the stream is between two transactions, and has reached the end of the window's chunk.
+    pub fn is_chunk_due(&self) -> bool {
+        let Some(chunk) = self.window.as_ref().and_then(|window| window.chunk.as_ref()) else { return false };
+        self.position.transaction().is_none() && self.position.reached() >= chunk.end
+    }
+
+    pub fn take_due_chunk(&mut self) -> Option<Chunk> {
+        if self.is_chunk_due() { self.window.as_mut()?.chunk.take() } else { None }
+    }
+
+    fn note_signal_table(&mut self, relation: &Relation) {
+        if signal_table(&self.options.settings) == Some(format!("{}.{}", relation.schema, relation.name)) {
+            self.signal_oid = Some(relation.oid);
+        } else if self.signal_oid == Some(relation.oid) {
+            self.signal_oid = None;
+        }
     }
 
     /// Adds the records of a message and advances the position. Returns whether the message is new.
@@ -111,6 +159,7 @@ impl Capture {
             }
             Message::Origin { name, lsn } => self.origin = Some((name.into(), lsn)),
             Message::Relation(relation) => {
+                self.note_signal_table(&relation);
                 // A captured table has already been added by `describe`.
                 if !self.options.captures(&relation.schema, &relation.name)? {
                     self.tables.insert(relation.oid, None);
@@ -130,7 +179,11 @@ impl Capture {
                     self.position.end(lsn, After::Message);
                 }
                 let stamp = self.stamp(lsn, now_ns);
-                self.events.logical_message(prefix, content, &stamp, &mut self.records)?;
+                if prefix == MESSAGE_PREFIX {
+                    self.signals.extend(Signal::from_message(content, self.options.text(&SLOT)));
+                } else {
+                    self.events.logical_message(prefix, content, &stamp, &mut self.records)?;
+                }
                 // A logical message does not count as an event.
                 return Ok(self.position.change(lsn, After::Message, 0));
             }
@@ -154,6 +207,12 @@ impl Capture {
         } else {
             After::Delete
         };
+        if after == After::Insert && self.signal_oid == Some(oid) {
+            self.signals.extend(new.and_then(Signal::from_row));
+        }
+        if let Some(Some(table)) = self.tables.get_mut(&oid) {
+            self.events.allow_nulls(table, old, new)?;
+        }
         let event_count = match described_table(&self.tables, oid)? {
             Some(table) => self.events.change(table, old, new, is_update, stamp, &mut self.records)?,
             None => 1,
@@ -179,7 +238,7 @@ impl Capture {
         Ok(self.position.change(stamp.lsn, After::Truncate, event_count))
     }
 
-    fn stamp(&self, lsn: Lsn, now_ns: i64) -> Stamp {
+    pub fn stamp(&self, lsn: Lsn, now_ns: i64) -> Stamp {
         let transaction = self.position.transaction();
         Stamp {
             lsn,

@@ -119,6 +119,16 @@ impl Position {
         !self.has_advanced || self.offset.after != After::Begin
     }
 
+    /// Outside a transaction: the position before which all commits have been read.
+    pub fn reached(&self) -> Lsn {
+        self.offset.start()
+    }
+
+    /// Lets [`Position::take_offset`] return the offset again, because its further fields have changed.
+    pub fn repeat_offset(&mut self) {
+        self.has_advanced = true;
+    }
+
     pub fn time_us(&self) -> i64 {
         self.offset.time_us
     }

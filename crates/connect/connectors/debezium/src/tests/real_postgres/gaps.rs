@@ -55,7 +55,7 @@ fn a_publication_that_hides_wanted_changes_is_refused() {
         database.open(&[NO_DATA, ("skipped.operations", "d")], None).await.expect("a task");
         assert_refused(&database, &[], None, "does not publish delete").await;
         database.sql("DROP PUBLICATION dbz_publication").await;
-        let root = [("table.include.list", "public.orders")];
+        let root = [("table.include.list", "public.orders"), ("publication.autocreate.mode", "all_tables")];
         assert_refused(&database, &root, None, "publish_via_partition_root").await;
         database.sql("ALTER PUBLICATION dbz_publication SET (publish_via_partition_root = true)").await;
         assert_refused(
@@ -131,7 +131,8 @@ fn a_renamed_label_needs_the_catalog_only_once() {
     run(async {
         let setup = "CREATE TYPE mood AS ENUM ('old'); CREATE TABLE moods (mood mood)";
         let mut database = Database::create("renamed", setup).await;
-        let mut task = database.open(&[NO_DATA, ("max.batch.size", "1")], None).await.expect("a task");
+        let more = [NO_DATA, ("max.batch.size", "1"), ("klamm.catalog.check.interval.ms", "3600000")];
+        let mut task = database.open(&more, None).await.expect("a task");
         database
             .step("INSERT INTO moods VALUES ('old'), ('old'); ALTER TYPE mood RENAME VALUE 'old' TO 'new'")
             .await;

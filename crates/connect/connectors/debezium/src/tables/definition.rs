@@ -1,0 +1,134 @@
+//! What DDL has done to the rows of a table. The log has no DDL, so hashes of the catalog are compared.
+
+use serde::{Deserialize, Serialize};
+
+use super::inventory::{ColumnInfo, TableInfo};
+
+/// Offsets store these hashes, so the function and the texts that it gets must never change.
+pub fn hash(text: &str) -> u32 {
+    klamm_base::murmur2(text.as_bytes()).cast_unsigned()
+}
+
+/// The length and the hash of a list, which tell whether a later list only has further entries.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Prefix(usize, u32);
+
+impl Prefix {
+    fn of(entries: &[String]) -> Prefix {
+        if entries.is_empty() { Prefix::default() } else { Prefix(entries.len(), hash(&entries.join("\0"))) }
+    }
+
+    fn begins(self, entries: &[String]) -> bool {
+        entries.get(..self.0).is_some_and(|first| Prefix::of(first) == self)
+    }
+}
+
+/// Fields with their default are left out of an offset.
+pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// The names in the offset are short, because it has one of these for each table.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Definition {
+    #[serde(rename = "o")]
+    pub oid: u32,
+    #[serde(rename = "c")]
+    columns: Prefix,
+    #[serde(rename = "l", skip_serializing_if = "is_default")]
+    labels: Prefix,
+    #[serde(rename = "k")]
+    key: u32,
+    /// The hash of the transactions that have last altered the columns.
+    #[serde(rename = "a")]
+    altered_by: u32,
+    #[serde(rename = "f")]
+    file: u32,
+    /// The oid and the file of each partition, in the order of the oids.
+    #[serde(rename = "p", skip_serializing_if = "is_default")]
+    partitions: Vec<(u32, u32)>,
+    #[serde(rename = "e", skip_serializing_if = "is_default")]
+    pub entry: Option<u32>,
+    /// Whether its rows may differ from its records, until it is copied again.
+    #[serde(rename = "s", skip_serializing_if = "is_default")]
+    pub is_stale: bool,
+    /// Whether no streamed table has the name any more. The topic still has the rows.
+    #[serde(rename = "g", skip_serializing_if = "is_default")]
+    pub is_gone: bool,
+}
+
+/// What may have happened without events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Effect {
+    None,
+    /// There are further columns, which are NULL in all older rows.
+    EmptyColumns,
+    /// Rows have other columns or values, or there are further rows.
+    ChangedRows,
+    /// Keys have disappeared, which a snapshot alone does not tell a consumer.
+    RemovedRows,
+}
+
+impl Definition {
+    /// `entry` is the publication's entry through which the table is published.
+    pub fn new(table: &TableInfo, partitions: &[&TableInfo], entry: Option<u32>) -> Definition {
+        let transactions: Vec<String> = in_records(table).map(|it| it.altered_by.to_string()).collect();
+        Definition {
+            oid: table.oid,
+            columns: Prefix::of(&columns(table)),
+            labels: Prefix::of(&labels(table)),
+            key: hash(&table.key),
+            altered_by: hash(&transactions.join(",")),
+            file: table.file,
+            partitions: partitions.iter().map(|partition| (partition.oid, partition.file)).collect(),
+            entry,
+            is_stale: false,
+            is_gone: false,
+        }
+    }
+
+    pub fn gone(oid: u32) -> Definition {
+        Definition { oid, is_gone: true, ..Definition::default() }
+    }
+
+    /// Compares it with the definition `now`, which was made of `table` and `partitions`.
+    pub fn effect(&self, now: &Definition, table: &TableInfo, partitions: &[&TableInfo]) -> Effect {
+        // PostgreSQL sends no TRUNCATE of a single partition under the root's name; only its file tells.
+        let has_lost_partition = self.partitions.iter().any(|old| now.partitions.binary_search(old).is_err());
+        if has_lost_partition || self.key != now.key {
+            return Effect::RemovedRows;
+        }
+        let is_known = |oid: u32| self.partitions.binary_search_by_key(&oid, |(known, _)| *known).is_ok();
+        let has_attached = partitions.iter().any(|it| !it.is_as_created && !is_known(it.oid));
+        // `ALTER TYPE ... USING` can keep the type. `TRUNCATE` and `VACUUM FULL` only change the file, and
+        // `SET DEFAULT` only the column.
+        let is_rewritten = self.file != now.file && self.altered_by != now.altered_by;
+        let keeps_values = self.columns.begins(&columns(table)) && self.labels.begins(&labels(table));
+        let has_filled_rows = in_records(table).skip(self.columns.0).any(|column| column.has_filled_rows);
+        let has_new_columns = self.columns != now.columns;
+        if has_attached || is_rewritten || !keeps_values || has_filled_rows || self.entry != now.entry {
+            Effect::ChangedRows
+        } else if has_new_columns {
+            Effect::EmptyColumns
+        } else {
+            Effect::None
+        }
+    }
+}
+
+fn in_records(table: &TableInfo) -> impl Iterator<Item = &ColumnInfo> {
+    table.columns.iter().filter(|column| column.is_streamed && column.is_captured)
+}
+
+fn columns(table: &TableInfo) -> Vec<String> {
+    in_records(table).map(|it| format!("{} {} {} {}", it.number, it.type_oid, it.modifier, it.name)).collect()
+}
+
+/// In the order of their oids, so that a new label is the last one.
+fn labels(table: &TableInfo) -> Vec<String> {
+    let mut labels: Vec<_> = in_records(table).flat_map(|column| &column.labels).collect();
+    labels.sort();
+    labels.dedup();
+    labels.into_iter().map(|(_, label)| label.clone()).collect()
+}

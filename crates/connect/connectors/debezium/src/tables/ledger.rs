@@ -1,0 +1,265 @@
+//! The tables that the connector has seen, and which of them must be copied. Each offset stores both in
+//! fields that Debezium ignores, so they are committed together with the records.
+//!
+//! | A streamed table | By default | With `klamm.snapshot.on.schema.change` |
+//! |---|---|---|
+//! | at the first start, or after an offset without tables | noted | noted |
+//! | new, and streamed since its creation | noted | copied, because DDL may have followed |
+//! | new otherwise | copied | copied |
+//! | altered | a warning until it is copied | copied |
+//! | has lost rows, or has the name of an earlier table | also a warning | truncated first |
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use klamm_connect_api::{Failure, Fields, Value};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tracing::warn;
+
+use super::definition::{Definition, Effect, hash};
+use super::inventory::{Inventory, TableInfo, some_names};
+use super::queue::{Job, Queue};
+use crate::events::Relation;
+use crate::settings::operation::{NEW_TABLES, ON_SCHEMA_CHANGE, overrides};
+use crate::settings::supported::{SCHEMAS, TABLES};
+use crate::settings::{Options, SnapshotMode};
+
+const TABLES_FIELD: &str = "klamm_tables";
+const QUEUE_FIELD: &str = "klamm_snapshots";
+/// Maximum size of the tables in an offset, which must fit into a record of 1 MB with its escapes.
+const TABLES_BYTES_MAX: usize = 500_000;
+/// Maximum number of names that are remembered after their tables are gone.
+const GONE_MAX: usize = 100;
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Known {
+    /// The highest oid of any table. One with a higher oid has been created since.
+    newest: u32,
+    /// The hash of the filters and of the publication's oid.
+    scope: u32,
+    /// By `schema.table`, which is also what names a topic.
+    tables: BTreeMap<String, Definition>,
+}
+
+#[derive(Default)]
+pub struct Ledger {
+    known: Option<Known>,
+    pub queue: Queue,
+    /// The texts for offsets, which are kept because each batch needs them.
+    known_text: Option<Arc<str>>,
+    queue_text: Option<Arc<str>>,
+    is_known_encoded: bool,
+    encoded_queue: Queue,
+}
+
+impl Ledger {
+    pub fn from_fields(fields: &Fields) -> Result<Ledger, Failure> {
+        let known = decode(fields, TABLES_FIELD)?;
+        let queue = decode(fields, QUEUE_FIELD)?.unwrap_or_default();
+        Ok(Ledger { known, queue, ..Ledger::default() })
+    }
+
+    /// Prepares the fields for [`Ledger::add_to`]. Returns whether they may have changed.
+    pub fn encode(&mut self) -> bool {
+        let has_new_tables = !self.is_known_encoded;
+        if has_new_tables {
+            self.known_text = self.known.as_ref().and_then(json).filter(|it| it.len() <= TABLES_BYTES_MAX);
+            self.is_known_encoded = true;
+        }
+        let has_new_queue = self.queue != self.encoded_queue;
+        if has_new_queue {
+            self.queue_text = json(&self.queue).filter(|text| &**text != "{}");
+            self.encoded_queue = self.queue.clone();
+        }
+        has_new_tables || has_new_queue
+    }
+
+    pub fn add_to(&self, mut offset: Fields) -> Fields {
+        for (name, text) in [(TABLES_FIELD, &self.known_text), (QUEUE_FIELD, &self.queue_text)] {
+            if let Some(text) = text {
+                offset = offset.with(name, text.clone());
+            }
+        }
+        offset
+    }
+
+    pub fn forget_tables(&mut self) {
+        self.known = None;
+        self.is_known_encoded = false;
+    }
+
+    /// Takes these tables as copied, unless it already knows some.
+    pub fn begin_with(&mut self, inventory: &Inventory, options: &Options) {
+        if self.known.is_none() {
+            self.observe(inventory, options);
+        }
+    }
+
+    /// Compares the tables with the known ones, and queues the snapshots that are needed. Returns the names
+    /// of the tables whose topics may keep rows that no longer exist.
+    pub fn observe(&mut self, inventory: &Inventory, options: &Options) -> Vec<String> {
+        let newest = inventory.tables.keys().next_back().copied().unwrap_or_default();
+        let mut now = Known { newest, scope: scope(inventory, options), tables: BTreeMap::new() };
+        let before = self.known.take();
+        let all_partitions = inventory.partitions();
+        let mut with_leftovers = Vec::new();
+        for table in inventory.streamed() {
+            let partitions = all_partitions.get(&table.oid).map(Vec::as_slice).unwrap_or_default();
+            let entry = inventory.published_by(table).and_then(|member| member.entry);
+            let mut definition = Definition::new(table, partitions, entry);
+            if let Some(before) = &before {
+                let has_lost_rows = match before.tables.get(&table.id()) {
+                    Some(old) if old.oid == table.oid && !old.is_gone => {
+                        let effect = old.effect(&definition, table, partitions);
+                        definition.is_stale = self.altered(table, effect, old.is_stale, options);
+                        effect == Effect::RemovedRows
+                    }
+                    old => {
+                        let is_complete =
+                            before.scope == now.scope && is_streamed_since_creation(table, inventory, before);
+                        self.added(table, is_complete, old.is_some(), options);
+                        old.is_some()
+                    }
+                };
+                if has_lost_rows && !may_truncate(table, options) {
+                    with_leftovers.push(table.id());
+                }
+            }
+            now.tables.insert(table.id(), definition);
+        }
+        if let Some(before) = &before {
+            remember_gone(before, &mut now);
+        }
+        self.queue.jobs.retain(|job| inventory.streamed_table(job.oid).is_some());
+        self.is_known_encoded &= before.as_ref() == Some(&now);
+        self.known = Some(now);
+        with_leftovers
+    }
+
+    /// `is_complete` says that the stream has all its rows, and `replaces` that its topic has older ones.
+    fn added(&mut self, table: &TableInfo, is_complete: bool, replaces: bool, options: &Options) {
+        if replaces && repairs(table, options) {
+            return self.queue.add(Job { truncates: may_truncate(table, options), ..Job::new(table.oid) });
+        }
+        let is_wanted = options.snapshot_mode != SnapshotMode::NoData
+            && options.settings.flag(&NEW_TABLES)
+            && table.is_in_snapshots;
+        let is_needed = !is_complete || (repairs(table, options) && !table.key.is_empty());
+        if !is_complete {
+            let rows =
+                if is_wanted { "a snapshot follows" } else { "klamm connector snapshot copies its rows" };
+            warn!("{} is captured from now on, and its earlier changes may be missing; {rows}", table.id());
+        }
+        if is_wanted && is_needed {
+            self.queue.add(Job::first(table.oid));
+        }
+    }
+
+    /// Returns whether the table is stale afterwards.
+    fn altered(&mut self, table: &TableInfo, effect: Effect, was_stale: bool, options: &Options) -> bool {
+        if effect == Effect::None && !was_stale {
+            return false;
+        }
+        if repairs(table, options) {
+            let truncates = effect == Effect::RemovedRows && may_truncate(table, options);
+            self.queue.add(Job { truncates, ..Job::new(table.oid) });
+            return false;
+        }
+        let has_changed = matches!(effect, Effect::ChangedRows | Effect::RemovedRows);
+        if has_changed {
+            self.queue.restart(table.oid);
+        }
+        was_stale || has_changed
+    }
+
+    /// Compares the stream's description of a table with the catalog's. That finds DDL which was undone
+    /// between two checks, and old changes that follow a newer snapshot. Returns whether a snapshot is queued.
+    pub fn compare(&mut self, relation: &Relation, inventory: &Inventory, options: &Options) -> bool {
+        let Some(table) = inventory.streamed_table(relation.oid) else { return false };
+        let is_renamed = !table.has_name_of(relation);
+        if (!is_renamed && table.has_columns_of(relation)) || !repairs(table, options) {
+            return false;
+        }
+        // The deletes under another name are in another topic.
+        self.queue.add(Job { truncates: is_renamed && may_truncate(table, options), ..Job::new(table.oid) });
+        true
+    }
+
+    /// Ends the warning about an altered table.
+    pub fn note_copied(&mut self, id: &str) {
+        if let Some(definition) = self.known.as_mut().and_then(|known| known.tables.get_mut(id))
+            && definition.is_stale
+        {
+            definition.is_stale = false;
+            self.is_known_encoded = false;
+        }
+    }
+
+    pub fn warnings(&self, connector: &str) -> Vec<String> {
+        let Some(known) = &self.known else { return Vec::new() };
+        let mut warnings = Vec::new();
+        let stale = known.tables.iter().filter(|(_, definition)| definition.is_stale);
+        let stale: Vec<String> = stale.map(|(id, _)| id.clone()).collect();
+        if let Some(first) = stale.first() {
+            warnings.push(format!(
+                "DDL may have changed the rows of {} without events. Copy each again, as with `klamm connector \
+                 snapshot {connector} {first}`, or set klamm.snapshot.on.schema.change=true",
+                some_names(&stale)
+            ));
+        }
+        if self.is_known_encoded && self.known_text.is_none() {
+            warnings.push(format!(
+                "The offset cannot list so many tables, so those that are added or altered while the task is \
+                 stopped are not noticed. Copy them with `klamm connector snapshot {connector} TABLE`"
+            ));
+        }
+        warnings
+    }
+}
+
+/// Whether the table is copied after DDL. One whose snapshot the user has restricted is not.
+fn repairs(table: &TableInfo, options: &Options) -> bool {
+    options.settings.flag(&ON_SCHEMA_CHANGE)
+        && table.is_in_snapshots
+        && !overrides(&options.settings).contains_key(&table.id())
+}
+
+fn may_truncate(table: &TableInfo, options: &Options) -> bool {
+    repairs(table, options) && !options.skipped.contains(&b't')
+}
+
+fn is_streamed_since_creation(table: &TableInfo, inventory: &Inventory, before: &Known) -> bool {
+    let is_for_all = inventory.publication.is_some_and(|publication| publication.is_for_all);
+    // A partition is also published from its creation if its root already was, as a known sibling shows.
+    let root_entry = inventory.published_by(table).and_then(|member| member.entry);
+    let has_known_root = root_entry.is_some() && before.tables.values().any(|old| old.entry == root_entry);
+    table.oid > before.newest && table.is_as_created && (is_for_all || has_known_root)
+}
+
+fn remember_gone(before: &Known, now: &mut Known) {
+    let mut gone: Vec<_> = before.tables.iter().filter(|(id, _)| !now.tables.contains_key(*id)).collect();
+    // Those that have just gone come first, and then the newest.
+    gone.sort_by_key(|(_, definition)| (definition.is_gone, std::cmp::Reverse(definition.oid)));
+    for (id, definition) in gone.into_iter().take(GONE_MAX) {
+        now.tables.insert(id.clone(), Definition::gone(definition.oid));
+    }
+}
+
+fn scope(inventory: &Inventory, options: &Options) -> u32 {
+    let mut parts = vec![inventory.publication.unwrap_or_default().oid.to_string()];
+    for setting in SCHEMAS.iter().chain(&TABLES) {
+        parts.push(options.text(setting).to_owned());
+    }
+    hash(&parts.join("\0"))
+}
+
+fn json<T: Serialize>(value: &T) -> Option<Arc<str>> {
+    serde_json::to_string(value).ok().map(Arc::from)
+}
+
+fn decode<T: DeserializeOwned>(fields: &Fields, name: &str) -> Result<Option<T>, Failure> {
+    let Some(text) = fields.get(name).and_then(Value::as_str) else { return Ok(None) };
+    serde_json::from_str(text)
+        .map_err(|error| Failure::fatal(format!("{name} of the offset is invalid: {error}")))
+}

@@ -1,0 +1,19 @@
+//! Which tables are published and copied.
+//!
+//! - `inventory`: the tables of the database; [`publishing`]: the statements that publish them
+//! - `definition`: what DDL has done to a table; `ledger`: the known tables, as the offset stores them
+//! - `signal`: requests of users; `queue`: the incremental snapshots that are not complete
+
+mod definition;
+mod inventory;
+mod ledger;
+pub mod publishing;
+mod queue;
+mod signal;
+#[cfg(test)]
+mod tests;
+
+pub use inventory::{ColumnInfo, Inventory, Publication, TableInfo, some_names};
+pub use ledger::Ledger;
+pub use queue::{Cursor, Job};
+pub use signal::{MESSAGE_PREFIX, Signal, matching, request_message};

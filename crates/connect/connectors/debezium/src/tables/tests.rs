@@ -1,0 +1,122 @@
+//! Which snapshots and statements the catalog and signals call for.
+
+use klamm_connect_api::{Fields, Settings};
+
+use super::publishing::Planner;
+use super::*;
+use crate::settings::operation::Identity;
+use crate::settings::{Options, SETTINGS};
+
+const REPAIRS: [(&str, &str); 2] =
+    [("klamm.snapshot.on.schema.change", "true"), ("skipped.operations", "none")];
+
+fn options(more: &[(&str, &str)]) -> Options {
+    let required =
+        ["database.hostname", "database.user", "database.dbname", "topic.prefix"].map(|it| (it, "a"));
+    Options::new(&Settings::of(SETTINGS, &[&required[..], more].concat()).expect("valid")).expect("valid")
+}
+
+fn table(oid: u32) -> TableInfo {
+    let column =
+        ColumnInfo { is_listed: true, is_streamed: true, is_captured: true, ..ColumnInfo::default() };
+    TableInfo {
+        oid,
+        schema: "public".into(),
+        name: format!("t{oid}"),
+        is_logged: true,
+        is_captured: true,
+        is_in_snapshots: true,
+        key: "1N".into(),
+        is_key_immediate: true,
+        columns: vec![ColumnInfo { labels: vec![(1, "old".into())], ..column }],
+        ..TableInfo::default()
+    }
+}
+
+fn inventory(tables: &[TableInfo]) -> Inventory {
+    let publication = Publication { is_for_all: true, needs_identity: true, ..Publication::default() };
+    let tables = tables.iter().map(|table| (table.oid, table.clone())).collect();
+    Inventory { version: 18, publication: Some(publication), tables }
+}
+
+/// The ledger of a task that knew table 1, and finds `tables` after a restart.
+fn restarted(tables: &[TableInfo], options: &Options) -> Ledger {
+    let mut ledger = Ledger::default();
+    ledger.observe(&inventory(&[table(1)]), options);
+    assert!(ledger.queue.jobs.is_empty() && ledger.encode() && !ledger.encode());
+    let mut ledger = Ledger::from_fields(&ledger.add_to(Fields::default())).expect("valid");
+    ledger.observe(&inventory(tables), options);
+    ledger
+}
+
+fn queued(ledger: &Ledger) -> Vec<u32> {
+    ledger.queue.jobs.iter().map(|job| job.oid).collect()
+}
+
+#[test]
+fn a_later_table_is_copied_unless_the_stream_has_all_its_rows() {
+    let tables = [table(1), table(2), TableInfo { is_as_created: true, ..table(3) }];
+    assert_eq!(queued(&restarted(&tables, &options(&[]))), [2]);
+    assert!(queued(&restarted(&tables, &options(&[("snapshot.mode", "no_data")]))).is_empty());
+}
+
+#[test]
+fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
+    type Ddl = fn(&mut TableInfo);
+    // The second part says whether the snapshot begins with a truncate event.
+    let cases: [(Ddl, Option<bool>); 7] = [
+        (|it| it.file = 9, None),
+        (|it| it.columns[0].altered_by = 9, None),
+        (|it| it.columns[0].labels.push((2, "new".into())), None),
+        (|it| it.columns[0].labels[0].1 = "new".into(), Some(false)),
+        (|it| it.columns[0].number = 9, Some(false)),
+        (|it| (it.file, it.columns[0].altered_by) = (9, 9), Some(false)),
+        (|it| it.key = "2N".into(), Some(true)),
+    ];
+    for (index, (ddl, expected)) in cases.into_iter().enumerate() {
+        let mut tables = [table(1)];
+        ddl(&mut tables[0]);
+        let repaired = restarted(&tables, &options(&REPAIRS));
+        assert_eq!(repaired.queue.jobs.first().map(|job| job.truncates), expected, "{index}");
+        let mut warned = restarted(&tables, &options(&[]));
+        assert_eq!((queued(&warned).len(), warned.warnings("c").len()), (0, usize::from(expected.is_some())));
+        warned.note_copied("public.t1");
+        assert!(warned.warnings("c").is_empty());
+    }
+}
+
+#[test]
+fn signals_queue_pause_and_stop_snapshots() {
+    let (tables, mut ledger) = (inventory(&[table(1), table(2)]), Ledger::default());
+    let mut send =
+        |text: &str| Signal::from_record(text.as_bytes()).apply(&mut ledger.queue, &tables).is_ok();
+    assert!(send(
+        r#"{"type": "execute-snapshot", "data": {"data-collections": ["public.t.*"], "type": "BLOCKING",
+            "additional-conditions": [{"data-collection": "public.t2", "filter": "id > 5"}]}}"#
+    ));
+    assert!(send(r#"{"type": "pause-snapshot"}"#));
+    assert!(send(r#"{"type": "stop-snapshot", "data": {"data-collections": ["\"public\".\"t1\""]}}"#));
+    assert!(!send("{") && !send(r#"{"type": "execute-snapshot", "data": {"data-collections": ["t1"]}}"#));
+    assert!(ledger.queue.is_paused && queued(&ledger) == [2]);
+    assert_eq!(ledger.queue.jobs[0].condition.as_deref(), Some("id > 5"));
+    let message = request_message("ours", &[1]);
+    let received = ["ours", "other"].map(|slot| Signal::from_message(message.as_bytes(), slot));
+    assert_eq!(received, [Some(Signal::Tables(vec![1])), None]);
+}
+
+#[test]
+fn no_table_is_published_whose_updates_would_fail() {
+    let plan = |other: &TableInfo, more: &[(&str, &str)]| {
+        let tables = Inventory { publication: None, ..inventory(&[table(1), other.clone()]) };
+        let options = options(more);
+        Planner::new(&tables, &options).expect("valid").steps().map(|(mut steps, _)| steps.remove(0))
+    };
+    let keyless = TableInfo { is_key_immediate: false, is_captured: false, ..table(2) };
+    let all = plan(&keyless, &[]).expect("a step");
+    assert_eq!(all.identities, [r#"ALTER TABLE "public"."t2" REPLICA IDENTITY FULL"#]);
+    let listed = plan(&keyless, &[("table.include.list", "public.t1")]).expect("a step");
+    assert!(listed.identities.is_empty() && listed.publication.is_some_and(|sql| sql.contains("FOR TABLE")));
+    assert!(plan(&keyless, &[("klamm.replica.identity.autoset.missing", "false")]).is_err());
+    assert!(plan(&TableInfo { identity: Identity::Full, generated: "v".into(), ..table(2) }, &[]).is_err());
+    assert!(plan(&table(2), &[("replica.identity.autoset.values", ".*t2:NOTHING")]).is_err());
+}

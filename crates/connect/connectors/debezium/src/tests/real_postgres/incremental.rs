@@ -1,0 +1,167 @@
+//! Incremental snapshots, and what a snapshot leaves out.
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use klamm_base::rng::{Rng, SeededRng};
+use klamm_connect_api::{Action, Connector, Record, Source, Value};
+use klamm_connect_postgres::connection::Connection;
+use serde_json::json;
+
+use crate::PostgresSource;
+use crate::tests::server::{Database, ITEMS, PATIENCE, Task, context, operations, run, settings};
+
+const NO_DATA: (&str, &str) = ("snapshot.mode", "no_data");
+const SMALL_CHUNKS: (&str, &str) = ("incremental.snapshot.chunk.size", "16");
+
+fn is_copying(task: &Task) -> bool {
+    task.offset.as_ref().is_some_and(|offset| offset.get("klamm_snapshots").is_some())
+}
+
+/// The records until snapshots have been queued and completed.
+async fn until_copied(task: &mut Task) -> Vec<Record> {
+    let (start, mut records) = (Instant::now(), Vec::new());
+    for expected in [true, false] {
+        while is_copying(task) != expected {
+            assert!(start.elapsed() < PATIENCE, "after {} records", records.len());
+            records.extend(task.poll().await.expect("a poll"));
+        }
+    }
+    records
+}
+
+/// The column `n` and the length of `large` for each id, as a sink keeps them.
+fn replay(records: &[Record]) -> Vec<String> {
+    let mut rows = BTreeMap::<i64, (i64, usize)>::new();
+    for record in records.iter().filter(|record| record.topic.ends_with("items")) {
+        let id = record.key.value.get("id").and_then(Value::as_i64).expect("a key");
+        let old = rows.remove(&id).unwrap_or_default();
+        let Some(after) = record.value.value.get("after").filter(|after| !after.is_null()) else { continue };
+        let large = after.get("large").and_then(Value::as_str).filter(|text| text.starts_with('x'));
+        rows.insert(id, (after.get("n").and_then(Value::as_i64).expect("n"), large.map_or(old.1, str::len)));
+    }
+    rows.iter().map(|(id, (n, length))| format!("{id} {n} {length}")).collect()
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_requested_snapshot_gives_the_table_despite_changes_and_restarts_randomized() {
+    for seed in klamm_testing::random::seeds(0..1) {
+        run(copy_randomly(&mut SeededRng::new(seed)));
+    }
+}
+
+async fn copy_randomly(rng: &mut SeededRng) {
+    let setup = "ALTER TABLE items ADD large text; ALTER TABLE items ALTER large SET STORAGE EXTERNAL;
+                 UPDATE items SET large = repeat('x', 3000 + id)";
+    let mut database = Database::create("requested", &format!("{ITEMS} {setup}")).await;
+    let more = [NO_DATA, SMALL_CHUNKS, ("klamm.reread.on.key.change", "true")];
+    let mut task = database.open(&more, None).await.expect("a task");
+    for (table, is_accepted) in [("public.zz_marker", false), ("public.none", false), ("public.items", true)]
+    {
+        let arguments = json!({ "tables": [table] });
+        let action = Action { name: "snapshot".into(), arguments: arguments.clone(), sources: Vec::new() };
+        let answer =
+            PostgresSource::act(&action, &settings(database.properties(&more)), &context(None)).await;
+        assert_eq!(answer.ok(), is_accepted.then_some(arguments));
+    }
+    let (start, mut log) = (Instant::now(), Vec::new());
+    while is_copying(&task) || !operations(&log).contains('r') {
+        assert!(start.elapsed() < PATIENCE);
+        let id = 1 + rng.below(60);
+        let sql = format!(
+            "UPDATE items SET n = n + 1 WHERE id % 5 = {id} % 5; UPDATE items SET id = -id WHERE id = {id};
+             DELETE FROM items WHERE id = {id} + 1"
+        );
+        database.sql(&sql).await;
+        log.extend(task.poll().await.expect("a poll"));
+        if is_copying(&task) && rng.below(8) == 0 {
+            let stored = task.offset.take();
+            task.source.close().await;
+            task = database.open(&more, stored.as_ref()).await.expect("a task");
+            task.offset = stored;
+        }
+    }
+    database.step("").await;
+    log.extend(task.until_marker().await);
+    let rows = database.sql("SELECT concat_ws(' ', id, n, length(large)) FROM items ORDER BY id").await;
+    assert_eq!(replay(&log), rows.iter().map(|row| row.text(0)).collect::<Vec<_>>());
+    assert!(!operations(&log).contains('m'));
+    task.source.close().await;
+    database.drop_slots().await;
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn later_tables_altered_tables_and_signals_lead_to_snapshots() {
+    run(async {
+        let setup = format!("{ITEMS} CREATE TABLE signals (id text PRIMARY KEY, type text, data text)");
+        let mut database = Database::create("later", &setup).await;
+        let more = [
+            ("table.include.list", "public.items.*,public.zz_marker"),
+            ("signal.data.collection", "public.signals"),
+            ("klamm.snapshot.on.schema.change", "true"),
+            ("klamm.catalog.check.interval.ms", "1"),
+            ("slot.drop.on.stop", "true"),
+        ];
+        let mut task = database.open(&more, None).await.expect("a task");
+        task.until_marker().await;
+        let signal = r#"INSERT INTO signals VALUES ('1', 'execute-snapshot',
+            '{"data-collections": ["public.items"], "additional-condition": "id <= 7", "surrogate-key": "n"}')"#;
+        for (sql, count) in [
+            ("CREATE TABLE items_2 (id int PRIMARY KEY); INSERT INTO items_2 VALUES (1), (2)", 2),
+            ("ALTER TABLE items ALTER n TYPE int USING n + 1", 60),
+            (signal, 7),
+        ] {
+            database.sql(sql).await;
+            assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(count), "{sql}");
+        }
+        database
+            .sql("CREATE TABLE keyless AS SELECT 1 n; UPDATE keyless SET n = 2; DELETE FROM zz_marker")
+            .await;
+        task.source.close().await;
+        assert!(
+            database.sql("SELECT FROM pg_replication_slots WHERE slot_name = 'cdc_later'").await.is_empty()
+        );
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_snapshot_has_only_what_is_published_and_selected() {
+    run(async {
+        let setup = "CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY LIST (id);
+            CREATE TABLE rest PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1);
+            CREATE PUBLICATION dbz_publication FOR TABLE items (id) WHERE (id < 5), parted, zz_marker";
+        let mut database = Database::create("selected", &format!("{ITEMS} {setup}")).await;
+        let more = [
+            ("snapshot.select.statement.overrides", "public.items"),
+            ("snapshot.select.statement.overrides.public.items", "SELECT * FROM items WHERE id > 3;"),
+        ];
+        let records = database.open(&more, None).await.expect("a task").until_marker().await;
+        let topics: Vec<&str> = records.iter().map(|record| &*record.topic).collect();
+        assert_eq!(topics, ["shop.public.items", "shop.public.rest", "shop.public.zz_marker"]);
+        assert_eq!(records[0].value.value.get("after").expect("a row").to_string(), "Struct{id=4}");
+        database.drop_slots().await;
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_first_snapshot_gives_way_to_ddl() {
+    run(async {
+        let mut database = Database::create("give_way", ITEMS).await;
+        let mut other = Connection::open(&database.options).await.expect("a session");
+        let mut task = database.open(&[("table.include.list", "public.items")], None).await.expect("a task");
+        let ddl = tokio::task::spawn_local(async move { other.query("ALTER TABLE items ADD m int").await });
+        let start = Instant::now();
+        while !ddl.is_finished() {
+            assert!(start.elapsed() < PATIENCE);
+            task.source.paused().await.expect("a pause");
+            database.sql("SELECT pg_sleep(0.05)").await;
+        }
+        assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(60));
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
