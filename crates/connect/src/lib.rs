@@ -85,6 +85,7 @@ mod files;
 mod log_levels;
 mod monitor;
 mod serve;
+mod verify;
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -112,6 +113,7 @@ pub fn built_in() -> Plugins {
         klamm_connect_postgres::register,
         klamm_connect_mirror::register,
         klamm_connect_s3::register,
+        verify::register,
     ];
     let mut plugins = Plugins::default();
     for register in registrations {

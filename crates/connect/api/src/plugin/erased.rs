@@ -16,6 +16,9 @@ use crate::settings::{Problem, Settings};
 /// The future of a function that can fail.
 pub type Attempt<'a, T = ()> = LocalFuture<'a, Result<T, Failure>>;
 
+/// [`Connector::act`] as a function.
+pub type Act = for<'a> fn(&'a Action, &'a Settings, &'a Context) -> Attempt<'a, serde_json::Value>;
+
 type Plan = for<'a> fn(&'a Settings, &'a Context, &'a Tasks) -> Attempt<'a>;
 type Open<T> = for<'a> fn(&'a Settings, &'a Context) -> Attempt<'a, Box<T>>;
 
@@ -34,7 +37,7 @@ pub struct ConnectorFunctions {
 #[non_exhaustive]
 pub struct ConnectorExtensions {
     pub warnings: fn(&Settings) -> Vec<Problem>,
-    pub act: for<'a> fn(&'a Action, &'a Settings, &'a Context) -> Attempt<'a, serde_json::Value>,
+    pub act: Act,
 }
 
 impl ConnectorExtensions {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::erased::{ConnectorExtensions, ConnectorFunctions};
+use super::erased::{Act, ConnectorExtensions, ConnectorFunctions};
 use super::sink::Sink;
 use super::source::Source;
 use super::stages::{Converter, Predicate, Role, Transform};
@@ -59,6 +59,14 @@ impl Plugins {
     pub fn with_task_class(mut self, task_class: &'static str) -> Plugins {
         if let Some(last) = self.classes.last_mut() {
             last.task_class = task_class;
+        }
+        self
+    }
+
+    /// Replaces the `act` of a connector that was added before, for actions that need other crates than its own.
+    pub fn with_actions(mut self, class: &str, act: Act) -> Plugins {
+        if let Some(extensions) = self.extensions.get_mut(class) {
+            extensions.act = act;
         }
         self
     }

@@ -7,6 +7,7 @@
 //!
 //! With I/O:
 //! - `database`: catalog, publication, slot, snapshot and replication; `task`: the connector
+//! - `verify`: compares the tables with the copies that a sink writes
 
 mod database;
 mod events;
@@ -20,9 +21,11 @@ mod stream;
 mod tables;
 mod task;
 mod types;
+mod verify;
 
 use klamm_connect_api::Plugins;
 pub use task::PostgresSource;
+pub use verify::verify;
 
 /// Adds the source under the name of Debezium's connector.
 pub fn register(plugins: Plugins) -> Plugins {

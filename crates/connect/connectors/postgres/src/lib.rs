@@ -9,7 +9,7 @@ mod sink;
 mod tests;
 
 use klamm_connect_api::Plugins;
-pub use sink::{DebeziumSink, PostgresSink};
+pub use sink::{DebeziumSink, PostgresSink, Target};
 
 /// Adds the sinks under the names of Confluent's, Aiven's and Debezium's JDBC sinks.
 pub fn register(plugins: Plugins) -> Plugins {

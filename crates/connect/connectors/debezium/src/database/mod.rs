@@ -27,11 +27,12 @@ pub mod slot;
 mod snapshot;
 mod status;
 mod streaming;
-mod survey;
+pub mod survey;
 mod timeline;
 mod watcher;
 
 pub use metrics::TaskMetrics;
+pub use selection::row_filter;
 pub use snapshot::Snapshot;
 pub use streaming::Streaming;
 pub use timeline::Timeline;

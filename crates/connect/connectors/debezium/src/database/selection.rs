@@ -94,7 +94,7 @@ impl Selection {
     }
 }
 
-async fn row_filter(
+pub async fn row_filter(
     connection: &mut Connection,
     options: &Options,
     info: &TableInfo,

@@ -8,7 +8,7 @@
 //! - `format`: types of fields and columns; `text`, `time`, `json`: values as text; `zone`: local times
 //! - `figures`: geometries and vectors as text; `fit`: values that a column would round
 //! - `changes`: Debezium's sink, which turns change events into records for the writer
-//! - `rows`: encoded records; `plan`: their division into statements
+//! - `rows`: encoded records; `plan`: their division into statements; `target`: the names, for `verify`
 
 mod catalog;
 mod changes;
@@ -30,6 +30,7 @@ mod settings;
 mod shape;
 mod sql;
 mod tables;
+mod target;
 mod task;
 mod text;
 mod time;
@@ -38,4 +39,5 @@ mod writer;
 mod zone;
 
 pub use changes::DebeziumSink;
+pub use target::Target;
 pub use task::PostgresSink;

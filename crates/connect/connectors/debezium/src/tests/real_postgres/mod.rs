@@ -4,6 +4,7 @@
 //! - `gaps`: what could lose changes without an error; `large_values`: those that the log lacks
 //! - `pauses`: the connection of a paused task, and the metrics
 //! - `incremental`: signals, later and altered tables, and what a snapshot leaves out
+//! - `verification`: the comparison with a copy
 
 mod gaps;
 mod incremental;
@@ -11,3 +12,4 @@ mod large_values;
 mod operation;
 mod pauses;
 mod restarts;
+mod verification;

@@ -1,0 +1,110 @@
+//! The action `verify`. The schema `copy` has the copies of the tables in `shop`.
+
+use klamm_connect_api::{Action, Connector, Failure, Plugins, Settings};
+use klamm_connect_postgres::{DebeziumSink, Target};
+use serde_json::{Value as Json, json};
+
+use crate::tests::server::{Database, run};
+
+async fn create(name: &str, tables: &str) -> Database {
+    Database::create(name, &format!("CREATE SCHEMA shop; CREATE SCHEMA copy; {tables}")).await
+}
+
+/// `more` are settings of the source.
+async fn verify(database: &Database, more: &[(&str, &str)]) -> Result<Json, Failure> {
+    let server = &database.options;
+    let url = format!("jdbc:postgresql://{}:{}/{}?user=postgres", server.host, server.port, server.database);
+    let pairs = [
+        ("connection.url", url.as_str()),
+        ("collection.name.format", "copy.${source.table}"),
+        ("topics.regex", ".+[.]shop[.].+"),
+    ];
+    let sink = Settings::of(DebeziumSink::SETTINGS, &pairs).unwrap();
+    let mut source = database.properties(more);
+    source.insert("connector.class".into(), "io.debezium.connector.postgresql.PostgresConnector".into());
+    let action = Action {
+        name: "verify".into(),
+        arguments: json!({"wait_ms": 0}),
+        sources: vec![("shop".into(), source)],
+    };
+    let target = Target::of_debezium_sink(&sink)?;
+    let result = crate::verify(&action, &target, sink.properties(), &Plugins::default()).await?;
+    Ok(result["tables"].clone())
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn rows_are_compared_across_chunks_orders_and_types() {
+    run(async {
+        let tables = "
+            CREATE TYPE size AS ENUM ('small', 'large');
+            CREATE TABLE shop.items (size size, id int, price numeric(8, 2), net inet, PRIMARY KEY (size, id));
+            CREATE TABLE copy.items (net bytea, price numeric, id bigint, size text, PRIMARY KEY (id, size));
+            INSERT INTO shop.items
+                SELECT size, id, 1.5, '::1' FROM unnest(enum_range(NULL::size)) size, generate_series(1, 1100) id;
+            INSERT INTO copy.items SELECT '::1', 1.5, id, size FROM shop.items;
+            DELETE FROM copy.items WHERE (size, id) = ('large', 1100);
+            UPDATE copy.items SET price = 1.501 WHERE (size, id) = ('small', 1001);
+            INSERT INTO copy.items (size, id) VALUES ('tiny', 7);";
+        let database = create("verify_rows", tables).await;
+        let items = &verify(&database, &[]).await.unwrap()[0];
+        assert_eq!(json!([items["rows"], items["different"], items["problems"]]), json!([2200, 3, []]));
+        for example in [
+            json!({"key": "size=large, id=1100", "kind": "missing", "columns": []}),
+            json!({"key": "size=small, id=1001", "kind": "different", "columns": ["price"]}),
+            json!({"key": "size=tiny, id=7", "kind": "extra", "columns": []}),
+        ] {
+            assert!(items["examples"].as_array().unwrap().contains(&example), "{items}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_copy_must_have_what_filters_and_masks_leave() {
+    run(async {
+        let tables = "
+            CREATE TABLE shop.users (id int PRIMARY KEY, card text, excluded text, unlisted text);
+            CREATE TABLE shop.unpublished (id int PRIMARY KEY);
+            CREATE PUBLICATION part FOR TABLE shop.users (id, card, excluded) WHERE (id < 3);
+            INSERT INTO shop.users SELECT generate_series(1, 4), '4111', 'a', 'b';
+            CREATE TABLE copy.users (id int PRIMARY KEY, card text);
+            INSERT INTO copy.users VALUES (1, '**'), (2, '4111'), (3, '**');";
+        let database = create("verify_filters", tables).await;
+        let more = [
+            ("publication.name", "part"),
+            ("column.exclude.list", ".*excluded"),
+            ("column.mask.with.2.chars", ".*card"),
+        ];
+        let expected = json!([{
+            "table": "shop.users", "copy": r#""copy"."users""#, "rows": 2, "different": 2, "unverified": 0,
+            "problems": [],
+            "examples": [
+                {"key": "id=2", "kind": "different", "columns": ["card"]},
+                {"key": "id=3", "kind": "extra", "columns": []},
+            ],
+        }]);
+        assert_eq!(verify(&database, &more).await.unwrap(), expected);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn what_is_not_compared_is_a_problem() {
+    run(async {
+        let tables = "
+            CREATE TABLE shop.a (id int PRIMARY KEY);
+            CREATE TABLE shop.b (id int PRIMARY KEY); CREATE TABLE copy.b (id int UNIQUE);
+            CREATE TABLE shop.c (id int PRIMARY KEY, d date); CREATE TABLE copy.c (id int PRIMARY KEY);
+            CREATE TABLE shop.d (id int PRIMARY KEY, d date); CREATE TABLE copy.d (id int PRIMARY KEY, d int);";
+        let database = create("verify_problems", tables).await;
+        let tables = verify(&database, &[]).await.unwrap();
+        for (index, cause) in
+            ["does not exist", "primary key", "lacks it", "but integer"].into_iter().enumerate()
+        {
+            assert!(tables[index]["problems"].to_string().contains(cause), "{tables}");
+        }
+        let more = [("transforms", "cast"), ("transforms.cast.type", "Cast$Value")];
+        assert!(verify(&database, &more).await.unwrap_err().message.contains("the transform cast"));
+    });
+}

@@ -1,0 +1,134 @@
+//! Pairs the columns of a table with those of its copy, and selects the key by which rows are found.
+
+use klamm_connect_api::Failure;
+
+use super::forms::{Form, Operand, STRINGS, common_forms};
+use super::layout::{Column, Layout};
+use super::pipeline::{Pipeline, Route};
+use super::queries::{Queries, Reading};
+use crate::settings::Mask;
+
+/// PostgreSQL adds this number to the length in the modifier of a text (`VARHDRSZ`).
+const MODIFIER_HEADER: usize = 4;
+
+pub struct Pairing<'a> {
+    pub pipeline: &'a Pipeline<'a>,
+    pub route: &'a Route,
+    pub source: &'a Layout,
+    pub copy: &'a Layout,
+}
+
+pub struct Plan {
+    pub source: Queries,
+    pub copy: Queries,
+    /// Why columns are not compared.
+    pub problems: Vec<String>,
+}
+
+impl Pairing<'_> {
+    pub fn plan(&self) -> Result<Plan, Failure> {
+        if self.source.columns.is_empty() {
+            return Err(Failure::fatal("the source's table no longer exists, or has no columns"));
+        }
+        if self.copy.columns.is_empty() {
+            return Err(Failure::fatal(
+                "the copy does not exist; a sink creates no table before its first row",
+            ));
+        }
+        let copy_name = self.route.copy.clone()?;
+        let Some(mut plan) = self.source.keys.iter().find_map(|key| self.plan_with_key(key, &copy_name))
+        else {
+            return Err(Failure::fatal(
+                "no row was compared: both tables need a primary key or unique index on the same NOT NULL \
+                 columns, with comparable types",
+            ));
+        };
+        for column in &self.source.columns {
+            let is_in_key = plan.source.key.iter().any(|operand| operand.column.name == column.name);
+            if !is_in_key
+                && self.is_copied(column)?
+                && let Err(failure) = self.add_value(column, &mut plan)
+            {
+                plan.problems.push(format!("the column {} was not compared: {failure}", column.name));
+            }
+        }
+        Ok(plan)
+    }
+
+    /// `None` if the copy lacks this key. Neither filters nor masks apply to the key of a record.
+    fn plan_with_key(&self, names: &[String], copy_name: &str) -> Option<Plan> {
+        let mut source_key = Vec::new();
+        let mut copy_key = Vec::new();
+        for name in names {
+            let operands = self.operands(self.source.column(name)?).ok();
+            let [source, copy] = operands.filter(|both| both.iter().all(Operand::is_reversible))?;
+            source_key.push(source);
+            copy_key.push(copy);
+        }
+        let mut source = queries(self.route.table.quoted(), self.source, source_key)?;
+        source.filter.clone_from(&self.route.filter);
+        let copy = queries(copy_name.to_owned(), self.copy, copy_key)?;
+        Some(Plan { source, copy, problems: Vec::new() })
+    }
+
+    /// A generated column counts although changes lack it, because no setting has left it out.
+    fn is_copied(&self, column: &Column) -> Result<bool, Failure> {
+        let Pipeline { options, target, .. } = self.pipeline;
+        let table = &self.route.table;
+        let known = table.columns.iter().find(|known| known.name == column.name);
+        Ok(known.map_or(!table.has_column_list, |known| known.is_listed)
+            && options.columns.allows(&self.path(column))?
+            && target.writes(&self.route.topic, &options.field_names.of_field(&column.name)))
+    }
+
+    fn add_value(&self, column: &Column, plan: &mut Plan) -> Result<(), Failure> {
+        let [mut source, mut copy] = self.operands(column)?;
+        let Some(mut mask) = self.pipeline.options.rules.mask(&self.path(column))? else {
+            plan.source.values.push((source, Reading::Digest));
+            plan.copy.values.push((copy, Reading::Digest));
+            return Ok(());
+        };
+        if column.category != STRINGS && !matches!(mask, Mask::Fixed(_)) {
+            return Err(Failure::fatal("it is hashed or truncated, and not a text"));
+        }
+        if let (Mask::Hash(hash), Some(modifier)) = (&mut mask, column.modifier) {
+            hash.length = modifier.saturating_sub(MODIFIER_HEADER);
+        }
+        source.form = Form::Printed;
+        copy.form = Form::Printed;
+        plan.source.values.push((source, Reading::Masked(mask)));
+        plan.copy.values.push((copy, Reading::Text));
+        Ok(())
+    }
+
+    fn operands(&self, column: &Column) -> Result<[Operand; 2], Failure> {
+        // The sink restores a name that was adjusted for Avro only if the source propagates it.
+        let field = self.pipeline.options.field_names.of_field(&column.name);
+        let mut names = [&column.name, &field].into_iter().filter_map(|it| self.pipeline.target.column(it));
+        let Some(copy) = names.find_map(|name| self.copy.column(&name)) else {
+            return Err(Failure::fatal("the copy lacks it"));
+        };
+        let Some([source_form, copy_form]) = common_forms(column, copy) else {
+            let message = format!("its type is {}, but {} in the copy", column.sql_type, copy.sql_type);
+            return Err(Failure::fatal(message));
+        };
+        Ok([
+            Operand { column: column.clone(), form: source_form },
+            Operand { column: copy.clone(), form: copy_form },
+        ])
+    }
+
+    fn path(&self, column: &Column) -> String {
+        format!("{}.{}", self.route.table.id(), column.name)
+    }
+}
+
+/// `None` unless the table has a unique index on exactly these columns.
+fn queries(table: String, layout: &Layout, key: Vec<Operand>) -> Option<Queries> {
+    let position = |name: &String| key.iter().position(|operand| operand.column.name == *name);
+    let mut indexes = layout.keys.iter().filter(|index| index.len() == key.len());
+    let index_order = indexes.find_map(|index| index.iter().map(position).collect::<Option<Vec<usize>>>())?;
+    // A table that inherits from this one has its own topic.
+    let from = if layout.is_partitioned { table } else { format!("ONLY {table}") };
+    Some(Queries { from, filter: None, key, index_order, values: Vec::new() })
+}

@@ -1,0 +1,138 @@
+//! Finds the source of a sink, and follows each of its tables through the topics to its copy.
+
+use klamm_connect_api::{Failure, Pattern, Plugins, Properties, Settings, Value};
+use klamm_connect_postgres::Target;
+
+use super::stages::{Stages, entries, text};
+use crate::database::{row_filter, session, survey};
+use crate::settings::supported::{DATABASE, TOPIC_PREFIX};
+use crate::settings::{Options, SETTINGS};
+use crate::tables::{Inventory, TableInfo};
+
+const SOURCE_CLASS: &str = "io.debezium.connector.postgresql.PostgresConnector";
+
+/// A source, and those of its tables that the sink reads.
+pub struct Pipeline<'a> {
+    pub source: String,
+    pub options: Options,
+    pub target: &'a Target,
+    pub routes: Vec<Route>,
+}
+
+pub struct Route {
+    pub table: TableInfo,
+    /// The publication's condition for rows.
+    pub filter: Option<String>,
+    /// After all transforms.
+    pub topic: String,
+    /// The quoted name.
+    pub copy: Result<String, Failure>,
+}
+
+/// The sink's end of a pipeline.
+pub struct Subscriber<'a> {
+    target: &'a Target,
+    transforms: &'a Plugins,
+    topics: Vec<&'a str>,
+    pattern: Option<Pattern>,
+    stages: Stages,
+}
+
+impl<'a> Subscriber<'a> {
+    pub fn new(target: &'a Target, sink: &'a Properties, transforms: &'a Plugins) -> Result<Self, Failure> {
+        let pattern = match text(sink, "topics.regex") {
+            "" => None,
+            expression => Some(Pattern::new(expression)?),
+        };
+        let stages = Stages::new(sink, transforms)?;
+        Ok(Subscriber { target, transforms, topics: entries(sink, "topics"), pattern, stages })
+    }
+
+    /// The only source that feeds the sink, or the one that is `named`.
+    pub async fn find_source(
+        &mut self,
+        sources: &[(String, Properties)],
+        named: Option<&str>,
+    ) -> Result<Pipeline<'a>, Failure> {
+        let mut found = Vec::new();
+        let mut reasons = Vec::new();
+        for (name, properties) in sources {
+            if text(properties, "connector.class") == SOURCE_CLASS
+                && named.is_none_or(|it| it == name.as_str())
+            {
+                match self.pipeline(name, properties).await {
+                    Ok(pipeline) => found.push(pipeline),
+                    Err(failure) => reasons.push(format!("source {name}: {failure}")),
+                }
+            }
+        }
+        if found.len() > 1 {
+            let names: Vec<&str> = found.iter().map(|pipeline| pipeline.source.as_str()).collect();
+            let names = names.join(", ");
+            return Err(Failure::fatal(format!(
+                "the sink has the sources {names}; select one with --source"
+            )));
+        }
+        if reasons.is_empty() {
+            let name = named.map(|name| format!(" {name}")).unwrap_or_default();
+            reasons.push(format!("these workers have no source{name} of the class {SOURCE_CLASS}"));
+        }
+        found.pop().ok_or_else(|| Failure::fatal(reasons.join("; ")))
+    }
+
+    async fn pipeline(&mut self, name: &str, properties: &Properties) -> Result<Pipeline<'a>, Failure> {
+        let settings =
+            Settings::new(SETTINGS, properties.clone()).map_err(|mut problems| problems.remove(0))?;
+        let options = Options::new(&settings)?;
+        let mut stages = Stages::new(properties, self.transforms)?;
+        if !self.target.reads_events() && !stages.unwraps && !self.stages.unwraps {
+            return Err(Failure::fatal(
+                "without ExtractNewRecordState, the sink stores events and not a copy",
+            ));
+        }
+        let mut connection = session::open(&options.connection()).await?;
+        let inventory = survey::read(&mut connection, &options).await?;
+        let mut routes = Vec::new();
+        for table in inventory.tables.values().filter(|table| is_expected(table, &inventory)) {
+            let topic = stages.route(&options.table_topic(&table.schema, &table.name))?;
+            if self.reads(&topic)? {
+                let topic = self.stages.route(&topic)?;
+                let copy = self.target.table(&topic, &source_block(table, &options));
+                let filter = row_filter(&mut connection, &options, table).await?;
+                routes.push(Route { table: table.clone(), filter, topic, copy });
+            }
+        }
+        connection.close().await;
+        if routes.is_empty() {
+            return Err(Failure::fatal("the sink reads none of its tables"));
+        }
+        routes.sort_by_cached_key(|route| route.table.id());
+        Ok(Pipeline { source: name.to_owned(), options, target: self.target, routes })
+    }
+
+    fn reads(&self, topic: &str) -> Result<bool, Failure> {
+        match &self.pattern {
+            Some(pattern) => pattern.matches(topic),
+            None => Ok(self.topics.contains(&topic)),
+        }
+    }
+}
+
+/// Only a user's own list of tables leaves one out on purpose. Otherwise an unpublished table, such as an
+/// unlogged one, is a gap that the result must show.
+fn is_expected(table: &TableInfo, inventory: &Inventory) -> bool {
+    let has_own_list = inventory.publication.is_some_and(|it| !it.is_for_all && !it.is_managed);
+    table.is_captured && (inventory.is_sent(table) || !(has_own_list || inventory.is_sent_as_other(table)))
+}
+
+/// The fields of `source` that all events of a table have in common.
+fn source_block(table: &TableInfo, options: &Options) -> Value {
+    let fields = [
+        ("connector", "postgresql"),
+        ("name", options.text(&TOPIC_PREFIX)),
+        ("db", options.text(&DATABASE)),
+        ("schema", table.schema.as_str()),
+        ("table", table.name.as_str()),
+    ];
+    Value::Map(fields.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
+}
