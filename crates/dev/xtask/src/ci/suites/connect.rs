@@ -46,6 +46,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "connect/postgres", arguments: &[], variables: &[] },
     },
     Step {
+        name: "connect-copy",
+        meaning: "the copy of a database equals its source after generated changes, DDL and faults",
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 28,
+        covers: &["crates/connect/connectors/postgres", "crates/connect/connectors/debezium"],
+        run: Run::Suite { folder: "connect/copy", arguments: &["--quick"], variables: &[] },
+    },
+    Step {
         name: "connect-debezium",
         meaning: "change events equal Debezium's on a second slot",
         needs: &[Need::Java, Need::Maven, Need::Python],

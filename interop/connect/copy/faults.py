@@ -1,0 +1,77 @@
+"""Faults. Each strikes while the connectors are busy with the last wave of changes, and runs the next wave."""
+import signal
+import threading
+from collections.abc import Callable
+
+from pipeline import SINK, SOURCE, Pipeline
+
+Wave = Callable[[], object]
+Fault = Callable[[Pipeline, Wave], None]
+
+
+def no_fault(_: Pipeline, wave: Wave) -> None:
+    wave()
+
+
+def kill_worker(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.worker.kill()
+    wave()
+    pipeline.worker.start()
+
+
+def kill_broker(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.broker.kill()
+    pipeline.broker.start()
+    wave()
+
+
+def crash_source(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.source.crash()
+    pipeline.source.start()
+    wave()
+
+
+def restart_source(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.source.run("pg_ctl", "stop", "--wait", "-D", "data", "-m", "fast")
+    pipeline.source.start()
+    wave()
+
+
+def crash_copy(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.copy.crash()
+    wave()
+    pipeline.copy.start()
+
+
+def terminate_connections(pipeline: Pipeline, wave: Wave) -> None:
+    for server in pipeline.source, pipeline.copy:
+        server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE client_port > 0 AND pid <> pg_backend_pid()")
+    wave()
+
+
+def pause_sink(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.command(SINK, "pause")
+    wave()
+    pipeline.command(SINK, "resume")
+
+
+def pause_source(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.command(SOURCE, "pause")
+    while_interrupted(wave, lambda: pipeline.command(SOURCE, "resume"))
+
+
+def freeze_worker(pipeline: Pipeline, wave: Wave) -> None:
+    pipeline.worker.process.send_signal(signal.SIGSTOP)
+    while_interrupted(wave, lambda: pipeline.worker.process.send_signal(signal.SIGCONT))
+
+
+def while_interrupted(wave: Wave, resume: Callable[[], None]) -> None:
+    """The source resumes after a fixed time, because the wave may wait for the locks of its snapshot."""
+    timer = threading.Timer(1.5, resume)
+    timer.start()
+    wave()
+    timer.join()
+
+
+FAULTS: list[Fault] = [no_fault, kill_worker, kill_worker, kill_broker, crash_source, restart_source, crash_copy,
+                       terminate_connections, pause_sink, pause_source, freeze_worker]

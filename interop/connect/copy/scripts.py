@@ -1,0 +1,82 @@
+"""The SQL of a seed, in waves between which faults happen. It depends only on the seed."""
+import dataclasses
+
+from migrations import migrate
+from model import Model, Table
+from values import OWN_TYPES
+
+WAVES = 4
+
+
+@dataclasses.dataclass
+class Script:
+    # Before the connectors exist.
+    setup: str
+    waves: list[str]
+    # Changes only rows, while `verify` runs.
+    ending: str
+
+    def __str__(self) -> str:
+        return "\n".join([self.setup, *self.waves, self.ending])
+
+
+def schema_of(seed: int) -> str:
+    return f"seed{seed}"
+
+
+def update(model: Model, table: Table) -> None:
+    column = model.chance.choice(table.columns)
+    model.emit(f"UPDATE {table.name} SET {column.name} = {model.value(column)} WHERE {model.some_rows()}")
+
+
+def delete(model: Model, table: Table) -> None:
+    model.emit(f"DELETE FROM {table.name} WHERE {model.some_rows()}")
+
+
+def change_keys(model: Model, table: Table) -> None:
+    """A row gets a new key, perhaps another one, and then perhaps a second row takes the first."""
+    first = model.key(table, model.number())
+    second = model.key(table, model.number())
+    for row, key in [("min", first), ("min", second), ("max", first)][:model.chance.randint(1, 3)]:
+        assignments = ", ".join(f"{name} = {value}" for name, value in key.items())
+        model.emit(f"UPDATE {table.name} SET {assignments} WHERE n = (SELECT {row}(n) FROM {table.name})")
+
+
+def truncate(model: Model, table: Table) -> None:
+    model.emit(f"TRUNCATE {table.name}")
+    if model.chance.random() < 0.8:
+        model.insert(table)
+
+
+def transaction(model: Model) -> None:
+    model.emit("BEGIN")
+    changes = [Model.insert, update, delete, change_keys, truncate]
+    for change in model.chance.choices(changes, [5, 7, 3, 4, 1], k=model.chance.randint(1, 4)):
+        change(model, model.chance.choice(model.tables))
+    model.emit("ROLLBACK" if model.chance.random() < 0.1 else "COMMIT")
+
+
+def script_of(seed: int) -> Script:
+    model = Model(seed)
+
+    def take() -> str:
+        statements = [f"SET search_path = {schema_of(seed)}, public", *model.statements]
+        model.statements = []
+        return "".join(f"{statement};\n" for statement in statements)
+
+    model.emit(f"CREATE SCHEMA {schema_of(seed)}", *OWN_TYPES)
+    for _ in range(model.chance.choice([1, 1, 2])):
+        model.create()
+    setup = take()
+    waves = []
+    for _ in range(WAVES):
+        for _ in range(2):
+            if model.chance.random() < 0.35:
+                migrate(model, model.chance.choice(model.tables))
+            else:
+                transaction(model)
+        waves.append(take())
+    for table in model.tables:
+        for change in (update, delete, Model.insert):
+            change(model, table)
+    return Script(setup, waves, take())
