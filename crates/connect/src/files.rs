@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use klamm_config::strimzi::{self, KafkaConnector};
 use klamm_config::{Properties, parse_properties};
 use klamm_connect_worker::{NewConnector, TargetState};
 use klamm_process::variables::service_properties;
+use klamm_strimzi::{self as strimzi, KafkaConnector};
 
 use crate::arguments::Overrides;
 use crate::debezium_image;

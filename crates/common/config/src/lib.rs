@@ -3,7 +3,6 @@
 //! Callers read files and the environment.
 //!
 //! - [`properties`]: the text of a properties file; [`environment`]: variables; [`jvm`]: the options of Java in them
-//! - [`strimzi`]: a connector in Strimzi's YAML
 //! - [`definition`]: type, default and bounds of a property; [`table`]: definitions by name, and those of TLS and SASL
 //! - [`value`]: text to typed value and back; [`addresses`] and [`duration`]: values with a syntax of their own
 //! - [`fault`]: why a value is refused; [`nearest`]: a known name for a misspelt one
@@ -22,7 +21,6 @@ pub mod properties;
 pub mod quotas;
 pub mod sasl;
 pub mod store;
-pub mod strimzi;
 pub mod table;
 pub mod tls;
 pub mod tokens;

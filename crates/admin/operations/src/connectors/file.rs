@@ -1,7 +1,7 @@
 //! Reads the configuration of a connector from the files in which people keep it.
 
-use klamm_config::strimzi::{self, KafkaConnector};
 use klamm_config::{Properties, parse_unicode_properties};
+use klamm_strimzi::{self as strimzi, KafkaConnector};
 use serde_json::Value;
 
 use super::status::ConnectorState;

@@ -89,6 +89,11 @@ impl GroupConsumer {
         self.consumer.set_paused(partition, is_paused && self.owned.contains(partition));
     }
 
+    /// The positions that were reset since the last call, because their offsets did not exist.
+    pub fn take_missing_offsets(&mut self) -> BTreeMap<TopicPartition, i64> {
+        self.consumer.take_missing_offsets()
+    }
+
     /// Reads these partitions and no others, in a consumer of [`GroupConsumer::standalone`]. New ones begin at their committed
     /// offsets.
     pub fn assign(&mut self, partitions: BTreeSet<TopicPartition>) {

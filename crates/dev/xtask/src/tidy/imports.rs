@@ -76,6 +76,7 @@ const CRATES: &[Entry] = &[
     ),
     pure("schema", &["base"]),
     with_io("gssapi", &["base", "config", "security"]),
+    pure("strimzi", &["java"]),
     with_io("time", &["java"]),
     with_io("transport", &["base", "java", "config"]),
     with_io("http", &["base", "config", "transport"]),
@@ -111,6 +112,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "operations",
         &[
+            "strimzi",
             "time",
             "base",
             "java",
@@ -246,10 +248,16 @@ const CRATES: &[Entry] = &[
     // Kafka Connect, which the program `klamm` does not contain (ADR 0019). Plug-ins do not know the worker.
     pure("connect-api", &["base", "java"]),
     with_io("connect-converters", &["base", "java", "connect-api", "schema", "client-core"]),
-    with_io("connect-transforms", &["base", "java", "connect-api", "connect-converters"]),
-    with_io("connect-basic", &["base", "config", "http", "transport", "connect-api", "connect-converters"]),
+    with_io("connect-transforms", &["time", "base", "java", "connect-api", "connect-converters"]),
+    with_io(
+        "connect-basic",
+        &["security", "base", "config", "http", "transport", "connect-api", "connect-converters"],
+    ),
     with_io("connect-postgres", &["time", "base", "config", "security", "transport", "connect-api"]),
-    with_io("connect-debezium", &["base", "java", "security", "connect-api", "connect-postgres"]),
+    with_io(
+        "connect-debezium",
+        &["client-core", "base", "java", "security", "connect-api", "connect-postgres"],
+    ),
     with_io("connect-mirror", &["base", "java", "connect-api", "client-core"]),
     with_io(
         "connect-s3",
@@ -282,6 +290,7 @@ const CRATES: &[Entry] = &[
     with_io(
         "connect",
         &[
+            "strimzi",
             "access",
             "client-core",
             "config",

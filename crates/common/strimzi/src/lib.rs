@@ -1,14 +1,13 @@
 //! Reads a connector from Strimzi's resource `KafkaConnector`. Errors quote no values, which may be secrets.
 //!
-//! - `yaml`: documents and mappings; `scalar`: their values
+//! - `yaml`: documents and mappings
 
-mod scalar;
 #[cfg(test)]
 mod tests;
 mod yaml;
 
-use crate::properties::Properties;
-use yaml::{Entry, Line};
+use klamm_java::properties::Properties;
+use yaml::Entry;
 
 const KIND: &str = "KafkaConnector";
 
@@ -41,10 +40,8 @@ pub fn is_resource(text: &str) -> bool {
 /// # Errors
 /// There is none or more than one, or it is malformed.
 pub fn parse(text: &str) -> Result<KafkaConnector, String> {
-    let lines = yaml::lines(text.trim_start_matches('\u{feff}'));
     let mut connectors = Vec::new();
-    for document in lines.split(Line::separates_documents) {
-        let entries = yaml::mapping(document)?;
+    for entries in yaml::documents(text.trim_start_matches('\u{feff}'))? {
         if let Ok(kind) = find(&entries, "kind")
             && kind.text()? == KIND
         {
@@ -58,26 +55,26 @@ pub fn parse(text: &str) -> Result<KafkaConnector, String> {
     }
 }
 
-fn connector(resource: &[Entry<'_>]) -> Result<KafkaConnector, String> {
+fn connector(resource: &[Entry]) -> Result<KafkaConnector, String> {
     let metadata = find(resource, "metadata")?.entries()?;
-    let name = find(&metadata, "name")?.text()?;
+    let name = find(metadata, "name")?.text()?;
     let mut config = Properties::new();
     // These replace the same settings in `config`.
     let mut of_resource = vec![("name", name.clone())];
     let mut state = None;
     for entry in find(resource, "spec")?.entries()? {
-        match entry.key.as_str() {
+        match &*entry.key {
             "class" => of_resource.push(("connector.class", entry.text()?)),
             "tasksMax" => of_resource.push(("tasks.max", entry.text()?)),
             "version" => of_resource.push(("connector.plugin.version", entry.text()?)),
             "config" => {
                 for setting in entry.entries()? {
-                    config.insert(setting.key.clone(), setting.text()?);
+                    config.insert(setting.key.to_string(), setting.text()?);
                 }
             }
-            "state" => state = Some(parse_state(&entry)?),
+            "state" => state = Some(parse_state(entry)?),
             // `state` has replaced this field, and takes precedence.
-            "pause" => state = state.or(Some(parse_pause(&entry)?)),
+            "pause" => state = state.or(Some(parse_pause(entry)?)),
             // These instruct Strimzi's operator, and never reach a worker.
             "autoRestart" | "listOffsets" | "alterOffsets" => {}
             _ => return Err(entry.fault("is not a field of spec; settings belong below config")),
@@ -87,7 +84,7 @@ fn connector(resource: &[Entry<'_>]) -> Result<KafkaConnector, String> {
     Ok(KafkaConnector { name, config, state })
 }
 
-fn parse_state(entry: &Entry<'_>) -> Result<State, String> {
+fn parse_state(entry: &Entry) -> Result<State, String> {
     match entry.text()?.as_str() {
         "running" => Ok(State::Running),
         "paused" => Ok(State::Paused),
@@ -96,7 +93,7 @@ fn parse_state(entry: &Entry<'_>) -> Result<State, String> {
     }
 }
 
-fn parse_pause(entry: &Entry<'_>) -> Result<State, String> {
+fn parse_pause(entry: &Entry) -> Result<State, String> {
     match entry.text()?.to_ascii_lowercase().as_str() {
         "true" => Ok(State::Paused),
         "false" => Ok(State::Running),
@@ -104,6 +101,6 @@ fn parse_pause(entry: &Entry<'_>) -> Result<State, String> {
     }
 }
 
-fn find<'a, 'text>(entries: &'a [Entry<'text>], key: &str) -> Result<&'a Entry<'text>, String> {
-    entries.iter().find(|entry| entry.key == key).ok_or_else(|| format!("the {KIND} has no {key}"))
+fn find<'a>(entries: &'a [Entry], key: &str) -> Result<&'a Entry, String> {
+    entries.iter().find(|entry| &*entry.key == key).ok_or_else(|| format!("the {KIND} has no {key}"))
 }

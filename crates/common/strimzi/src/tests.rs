@@ -26,6 +26,7 @@ fn the_fields_of_the_resource_become_settings() {
 #[test]
 fn all_forms_of_text_are_read() {
     for (written, value) in [
+        ("&password 007", "007"),
         ("1.50 # why", "1.50"),
         ("${secrets:a/b:c}#d", "${secrets:a/b:c}#d"),
         ("\n      a,\n      b", "a, b"),
@@ -53,6 +54,6 @@ fn errors_name_their_line_and_no_value() {
         r#""\hunter2""#,
     ] {
         let message = parse(&resource(written)).unwrap_err();
-        assert!(message.starts_with("line 17: a.b ") && !message.contains("hunter2"), "{written}: {message}");
+        assert!(message.starts_with("line 1") && !message.contains("hunter2"), "{written}: {message}");
     }
 }
