@@ -54,7 +54,10 @@ const COLUMNS: &str = "
         a.atthasmissing OR (c.relkind = 'p' AND a.atthasdef), a.xmin,
         CASE WHEN t.typcategory IN ('E', 'A') THEN
             (SELECT json_agg(json_build_array(e.oid::int8, e.enumlabel)) FROM pg_enum e
-             WHERE e.enumtypid IN (t.oid, t.typelem, t.typbasetype)) END
+             WHERE e.enumtypid IN (t.oid, t.typelem, t.typbasetype)) END,
+        EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND a.attnum = ANY (i.indkey)
+            AND (i.indisprimary OR i.indisreplident
+                OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)))
     FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid JOIN pg_class c ON c.oid = a.attrelid
         LEFT JOIN pg_publication p ON p.pubname = $1
         LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = a.attrelid
@@ -156,6 +159,11 @@ fn table(row: &Row, options: &Options) -> Result<TableInfo, Failure> {
 }
 
 fn column(row: &Row, table: &TableInfo, options: &Options) -> Result<ColumnInfo, Failure> {
+    let path = format!("{}.{}", table.id(), row.text(2));
+    let mut is_in_key = row.is_true(10);
+    for pattern in &options.key_columns {
+        is_in_key |= pattern.matches(&path)?;
+    }
     Ok(ColumnInfo {
         number: number(row, 1),
         name: row.text(2).to_owned(),
@@ -163,7 +171,8 @@ fn column(row: &Row, table: &TableInfo, options: &Options) -> Result<ColumnInfo,
         modifier: row.text(4).parse().unwrap_or(-1),
         is_listed: row.is_true(5),
         is_streamed: row.is_true(6),
-        is_captured: options.columns.allows(&format!("{}.{}", table.id(), row.text(2)))?,
+        is_captured: options.columns.allows(&path)?,
+        is_in_key,
         has_filled_rows: row.is_true(7),
         altered_by: number(row, 8),
         labels: row.get(9).and_then(|labels| serde_json::from_str(labels).ok()).unwrap_or_default(),

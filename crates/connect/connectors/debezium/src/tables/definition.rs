@@ -43,6 +43,11 @@ pub struct Definition {
     /// The hash of the transactions that have last altered the columns.
     #[serde(rename = "a")]
     altered_by: u32,
+    /// Like `altered_by` and `labels`, for the columns of the key.
+    #[serde(rename = "b")]
+    key_altered_by: u32,
+    #[serde(rename = "m", skip_serializing_if = "is_default")]
+    key_labels: Prefix,
     #[serde(rename = "f")]
     file: u32,
     /// The oid and the file of each partition, in the order of the oids.
@@ -73,13 +78,14 @@ pub enum Effect {
 impl Definition {
     /// `entry` is the publication's entry through which the table is published.
     pub fn new(table: &TableInfo, partitions: &[&TableInfo], entry: Option<u32>) -> Definition {
-        let transactions: Vec<String> = in_records(table).map(|it| it.altered_by.to_string()).collect();
         Definition {
             oid: table.oid,
             columns: Prefix::of(&columns(table)),
-            labels: Prefix::of(&labels(table)),
+            labels: Prefix::of(&labels(in_records(table))),
             key: hash(&table.key),
-            altered_by: hash(&transactions.join(",")),
+            altered_by: altered_by(in_records(table)),
+            key_altered_by: altered_by(in_key(table)),
+            key_labels: Prefix::of(&labels(in_key(table))),
             file: table.file,
             partitions: partitions.iter().map(|partition| (partition.oid, partition.file)).collect(),
             entry,
@@ -96,7 +102,10 @@ impl Definition {
     pub fn effect(&self, now: &Definition, table: &TableInfo, partitions: &[&TableInfo]) -> Effect {
         // PostgreSQL sends no TRUNCATE of a single partition under the root's name; only its file tells.
         let has_lost_partition = self.partitions.iter().any(|old| now.partitions.binary_search(old).is_err());
-        if has_lost_partition || self.key != now.key {
+        // The catalog does not tell whether `USING` has changed the values, so a wider type counts too.
+        let has_rewritten_keys = self.file != now.file && self.key_altered_by != now.key_altered_by;
+        let keeps_keys = self.key == now.key && self.key_labels.begins(&labels(in_key(table)));
+        if has_lost_partition || has_rewritten_keys || !keeps_keys {
             return Effect::RemovedRows;
         }
         let is_known = |oid: u32| self.partitions.binary_search_by_key(&oid, |(known, _)| *known).is_ok();
@@ -104,7 +113,8 @@ impl Definition {
         // `ALTER TYPE ... USING` can keep the type. `TRUNCATE` and `VACUUM FULL` only change the file, and
         // `SET DEFAULT` only the column.
         let is_rewritten = self.file != now.file && self.altered_by != now.altered_by;
-        let keeps_values = self.columns.begins(&columns(table)) && self.labels.begins(&labels(table));
+        let keeps_values =
+            self.columns.begins(&columns(table)) && self.labels.begins(&labels(in_records(table)));
         let has_filled_rows = in_records(table).skip(self.columns.0).any(|column| column.has_filled_rows);
         let has_new_columns = self.columns != now.columns;
         if has_attached || is_rewritten || !keeps_values || has_filled_rows || self.entry != now.entry {
@@ -121,13 +131,22 @@ fn in_records(table: &TableInfo) -> impl Iterator<Item = &ColumnInfo> {
     table.columns.iter().filter(|column| column.is_streamed && column.is_captured)
 }
 
+fn in_key(table: &TableInfo) -> impl Iterator<Item = &ColumnInfo> {
+    table.columns.iter().filter(|column| column.is_in_key)
+}
+
+fn altered_by<'a>(columns: impl Iterator<Item = &'a ColumnInfo>) -> u32 {
+    let transactions: Vec<String> = columns.map(|column| column.altered_by.to_string()).collect();
+    hash(&transactions.join(","))
+}
+
 fn columns(table: &TableInfo) -> Vec<String> {
     in_records(table).map(|it| format!("{} {} {} {}", it.number, it.type_oid, it.modifier, it.name)).collect()
 }
 
 /// In the order of their oids, so that a new label is the last one.
-fn labels(table: &TableInfo) -> Vec<String> {
-    let mut labels: Vec<_> = in_records(table).flat_map(|column| &column.labels).collect();
+fn labels<'a>(columns: impl Iterator<Item = &'a ColumnInfo>) -> Vec<String> {
+    let mut labels: Vec<_> = columns.flat_map(|column| &column.labels).collect();
     labels.sort();
     labels.dedup();
     labels.into_iter().map(|(_, label)| label.clone()).collect()

@@ -74,6 +74,8 @@ pub struct ColumnInfo {
     /// Whether changes have it. Most generated columns are listed, but not streamed.
     pub is_streamed: bool,
     pub is_captured: bool,
+    /// Whether the keys of records may have it.
+    pub is_in_key: bool,
     /// Whether the rows that existed when it was added have got a default.
     pub has_filled_rows: bool,
     /// The transaction that has last altered it.

@@ -19,6 +19,7 @@ fn options(more: &[(&str, &str)]) -> Options {
 fn table(oid: u32) -> TableInfo {
     let column =
         ColumnInfo { is_listed: true, is_streamed: true, is_captured: true, ..ColumnInfo::default() };
+    let key = ColumnInfo { is_in_key: true, labels: vec![(0, "key".into())], ..column.clone() };
     TableInfo {
         oid,
         schema: "public".into(),
@@ -28,7 +29,7 @@ fn table(oid: u32) -> TableInfo {
         is_in_snapshots: true,
         key: "1N".into(),
         is_key_immediate: true,
-        columns: vec![ColumnInfo { labels: vec![(1, "old".into())], ..column }],
+        columns: vec![ColumnInfo { labels: vec![(1, "old".into())], ..column }, key],
         ..TableInfo::default()
     }
 }
@@ -64,7 +65,7 @@ fn a_later_table_is_copied_unless_the_stream_has_all_its_rows() {
 fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
     type Ddl = fn(&mut TableInfo);
     // The second part says whether the snapshot begins with a truncate event.
-    let cases: [(Ddl, Option<bool>); 7] = [
+    let cases: [(Ddl, Option<bool>); 10] = [
         (|it| it.file = 9, None),
         (|it| it.columns[0].altered_by = 9, None),
         (|it| it.columns[0].labels.push((2, "new".into())), None),
@@ -72,6 +73,9 @@ fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
         (|it| it.columns[0].number = 9, Some(false)),
         (|it| (it.file, it.columns[0].altered_by) = (9, 9), Some(false)),
         (|it| it.key = "2N".into(), Some(true)),
+        (|it| it.columns[1].altered_by = 9, None),
+        (|it| (it.file, it.columns[1].altered_by) = (9, 9), Some(true)),
+        (|it| it.columns[1].labels[0].1 = "new".into(), Some(true)),
     ];
     for (index, (ddl, expected)) in cases.into_iter().enumerate() {
         let mut tables = [table(1)];

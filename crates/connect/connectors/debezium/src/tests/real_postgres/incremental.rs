@@ -165,3 +165,29 @@ fn the_first_snapshot_gives_way_to_ddl() {
         database.drop_slots().await;
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
+    run(async {
+        let setup = "CREATE PUBLICATION dbz_publication FOR TABLE items, zz_marker";
+        let mut database = Database::create("removed_keys", &format!("{ITEMS} {setup}")).await;
+        let more = [
+            ("klamm.snapshot.on.schema.change", "true"),
+            ("klamm.catalog.check.interval.ms", "1"),
+            ("skipped.operations", "none"),
+        ];
+        let mut task = database.open(&more, None).await.expect("a task");
+        task.until_marker().await;
+        for (sql, first, count) in [
+            ("ALTER TABLE items ALTER n TYPE bigint", "", 60),
+            ("ALTER TABLE items ALTER id TYPE int USING id + 100", "t", 60),
+        ] {
+            database.sql(sql).await;
+            let expected = format!("{first}{}", "r".repeat(count));
+            assert_eq!(operations(&until_copied(&mut task).await), expected, "{sql}");
+        }
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
