@@ -105,7 +105,9 @@ impl Definition {
         // The catalog does not tell whether `USING` has changed the values, so a wider type counts too.
         let has_rewritten_keys = self.file != now.file && self.key_altered_by != now.key_altered_by;
         let keeps_keys = self.key == now.key && self.key_labels.begins(&labels(in_key(table)));
-        if has_lost_partition || has_rewritten_keys || !keeps_keys {
+        // A new entry can have a narrower row filter, or follow a time in which deletes were not published.
+        let has_new_entry = self.entry != now.entry;
+        if has_lost_partition || has_new_entry || has_rewritten_keys || !keeps_keys {
             return Effect::RemovedRows;
         }
         let is_known = |oid: u32| self.partitions.binary_search_by_key(&oid, |(known, _)| *known).is_ok();
@@ -117,7 +119,7 @@ impl Definition {
             self.columns.begins(&columns(table)) && self.labels.begins(&labels(in_records(table)));
         let has_filled_rows = in_records(table).skip(self.columns.0).any(|column| column.has_filled_rows);
         let has_new_columns = self.columns != now.columns;
-        if has_attached || is_rewritten || !keeps_values || has_filled_rows || self.entry != now.entry {
+        if has_attached || is_rewritten || !keeps_values || has_filled_rows {
             Effect::ChangedRows
         } else if has_new_columns {
             Effect::EmptyColumns

@@ -182,6 +182,7 @@ fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
         for (sql, first, count) in [
             ("ALTER TABLE items ALTER n TYPE bigint", "", 60),
             ("ALTER TABLE items ALTER id TYPE int USING id + 100", "t", 60),
+            ("ALTER PUBLICATION dbz_publication SET TABLE items WHERE (id < 104), zz_marker", "t", 3),
         ] {
             database.sql(sql).await;
             let expected = format!("{first}{}", "r".repeat(count));
