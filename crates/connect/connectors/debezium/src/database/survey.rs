@@ -47,18 +47,34 @@ const TABLES: &str = "
 
 /// The columns of the tables `$2`, for the publication `$1`. [`column`] names the results. A partitioned
 /// table does not note that a default has filled its rows, so each of its defaults counts.
+///
+/// `parts` pairs each of the users' types with itself and with all types within it.
 const COLUMNS: &str = "
+    WITH RECURSIVE parts(whole, part) AS (
+        SELECT atttypid, atttypid FROM pg_attribute WHERE attrelid = ANY ($2::oid[]) AND atttypid >= 16384
+        UNION
+        SELECT whole, inside.oid FROM parts JOIN pg_type t ON t.oid = part, LATERAL (
+            VALUES (t.typelem), (t.typbasetype)
+            UNION ALL SELECT rngsubtype FROM pg_range WHERE rngtypid = t.oid
+            UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid) inside(oid)
+        WHERE inside.oid >= 16384),
+    nested AS (
+        SELECT whole, array_agg(DISTINCT part) AS types,
+            string_agg(part::text || '.' || m.attnum::text, ',' ORDER BY part, m.attnum) AS attributes
+        FROM parts JOIN pg_type t ON t.oid = part
+            LEFT JOIN pg_attribute m ON m.attrelid = t.typrelid AND m.attnum > 0 AND NOT m.attisdropped
+        GROUP BY whole)
     SELECT a.attrelid, a.attnum, a.attname, a.atttypid, a.atttypmod,
         coalesce(a.attnum = ANY (r.prattrs), true),
         coalesce(a.attnum = ANY (r.prattrs), a.attgenerated = '' OR (a.attgenerated = 's' AND p.pubgencols = 's')),
         a.atthasmissing OR (c.relkind = 'p' AND a.atthasdef), a.xmin,
-        CASE WHEN t.typcategory IN ('E', 'A') THEN
-            (SELECT json_agg(json_build_array(e.oid::int8, e.enumlabel)) FROM pg_enum e
-             WHERE e.enumtypid IN (t.oid, t.typelem, t.typbasetype)) END,
+        (SELECT json_agg(json_build_array(e.oid::int8, e.enumlabel)) FROM pg_enum e
+         WHERE n.types IS NOT NULL AND e.enumtypid = ANY (n.types)),
         EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND a.attnum = ANY (i.indkey)
             AND (i.indisprimary OR i.indisreplident
-                OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)))
-    FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid JOIN pg_class c ON c.oid = a.attrelid
+                OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary))),
+        n.attributes
+    FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid LEFT JOIN nested n ON n.whole = a.atttypid
         LEFT JOIN pg_publication p ON p.pubname = $1
         LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = a.attrelid
     WHERE a.attrelid = ANY ($2::oid[]) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY 1, 2";
@@ -176,5 +192,6 @@ fn column(row: &Row, table: &TableInfo, options: &Options) -> Result<ColumnInfo,
         has_filled_rows: row.is_true(7),
         altered_by: number(row, 8),
         labels: row.get(9).and_then(|labels| serde_json::from_str(labels).ok()).unwrap_or_default(),
+        attributes: row.text(11).to_owned(),
     })
 }

@@ -78,11 +78,12 @@ pub enum Effect {
 impl Definition {
     /// `entry` is the publication's entry through which the table is published.
     pub fn new(table: &TableInfo, partitions: &[&TableInfo], entry: Option<u32>) -> Definition {
+        let key_attributes: String = in_key(table).map(|column| column.attributes.as_str()).collect();
         Definition {
             oid: table.oid,
             columns: Prefix::of(&columns(table)),
             labels: Prefix::of(&labels(in_records(table))),
-            key: hash(&table.key),
+            key: hash(&format!("{}{key_attributes}", table.key)),
             altered_by: altered_by(in_records(table)),
             key_altered_by: altered_by(in_key(table)),
             key_labels: Prefix::of(&labels(in_key(table))),
@@ -143,7 +144,9 @@ fn altered_by<'a>(columns: impl Iterator<Item = &'a ColumnInfo>) -> u32 {
 }
 
 fn columns(table: &TableInfo) -> Vec<String> {
-    in_records(table).map(|it| format!("{} {} {} {}", it.number, it.type_oid, it.modifier, it.name)).collect()
+    in_records(table)
+        .map(|it| format!("{} {} {} {}{}", it.number, it.type_oid, it.modifier, it.name, it.attributes))
+        .collect()
 }
 
 /// In the order of their oids, so that a new label is the last one.

@@ -80,8 +80,10 @@ pub struct ColumnInfo {
     pub has_filled_rows: bool,
     /// The transaction that has last altered it.
     pub altered_by: u32,
-    /// The oids and texts of the labels, if it has an enum.
+    /// The oids and texts of the labels, if its type is or contains an enum.
     pub labels: Vec<(u32, String)>,
+    /// The numbers of the attributes, if its type is or contains a composite one. Values lack their names.
+    pub attributes: String,
 }
 
 impl TableInfo {

@@ -65,7 +65,7 @@ fn a_later_table_is_copied_unless_the_stream_has_all_its_rows() {
 fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
     type Ddl = fn(&mut TableInfo);
     // The second part says whether the snapshot begins with a truncate event.
-    let cases: [(Ddl, Option<bool>); 11] = [
+    let cases: [(Ddl, Option<bool>); 13] = [
         (|it| it.file = 9, None),
         (|it| it.columns[0].altered_by = 9, None),
         (|it| it.columns[0].labels.push((2, "new".into())), None),
@@ -77,6 +77,8 @@ fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
         (|it| (it.file, it.columns[1].altered_by) = (9, 9), Some(true)),
         (|it| it.columns[1].labels[0].1 = "new".into(), Some(true)),
         (|it| it.entry = Some(9), Some(true)),
+        (|it| it.columns[0].attributes = "9.1".into(), Some(false)),
+        (|it| it.columns[1].attributes = "9.1".into(), Some(true)),
     ];
     for (index, (ddl, expected)) in cases.into_iter().enumerate() {
         let mut tables = [table(1)];

@@ -170,7 +170,8 @@ fn the_first_snapshot_gives_way_to_ddl() {
 #[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
 fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
     run(async {
-        let setup = "CREATE PUBLICATION dbz_publication FOR TABLE items, zz_marker";
+        let setup = "CREATE TYPE mood AS ENUM ('old'); CREATE TYPE pair AS (moods mood[]);
+            ALTER TABLE items ADD pairs pair[]; CREATE PUBLICATION dbz_publication FOR TABLE items, zz_marker";
         let mut database = Database::create("removed_keys", &format!("{ITEMS} {setup}")).await;
         let more = [
             ("klamm.snapshot.on.schema.change", "true"),
@@ -183,6 +184,8 @@ fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
             ("ALTER TABLE items ALTER n TYPE bigint", "", 60),
             ("ALTER TABLE items ALTER id TYPE int USING id + 100", "t", 60),
             ("ALTER PUBLICATION dbz_publication SET TABLE items WHERE (id < 104), zz_marker", "t", 3),
+            ("ALTER TYPE pair ADD ATTRIBUTE n int", "", 3),
+            ("ALTER TYPE mood RENAME VALUE 'old' TO 'new'", "", 3),
         ] {
             database.sql(sql).await;
             let expected = format!("{first}{}", "r".repeat(count));
