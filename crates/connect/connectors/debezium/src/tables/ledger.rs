@@ -119,6 +119,7 @@ impl Ledger {
                         let is_complete =
                             before.scope == now.scope && is_streamed_since_creation(table, inventory, before);
                         self.added(table, is_complete, old.is_some(), options);
+                        self.withhold_if_exposed(table, before, options);
                         old.is_some()
                     }
                 };
@@ -156,6 +157,19 @@ impl Ledger {
         }
     }
 
+    /// Cancels the snapshots of a renamed table if they would publish what was hidden under its earlier name.
+    fn withhold_if_exposed(&mut self, table: &TableInfo, before: &Known, options: &Options) {
+        let mut earlier = before.tables.iter().filter(|(_, definition)| definition.oid == table.oid);
+        let Some((old_id, _)) = earlier.find(|(id, _)| exposes(table, id, options)) else { return };
+        self.queue.jobs.retain(|job| job.oid != table.oid);
+        let message = format!(
+            "{old_id} is now {}, which its masks or column filters do not match. Its changes show those \
+             columns, and its rows are not copied. Correct the settings, then use klamm connector snapshot",
+            table.id()
+        );
+        options.warnings.set(&message, &message);
+    }
+
     /// Returns whether the table is stale afterwards.
     fn altered(&mut self, table: &TableInfo, effect: Effect, was_stale: bool, options: &Options) -> bool {
         if effect == Effect::None && !was_stale {
@@ -179,6 +193,9 @@ impl Ledger {
         let Some(table) = inventory.streamed_table(relation.oid) else { return false };
         let is_renamed = !table.has_name_of(relation);
         if (!is_renamed && table.has_columns_of(relation)) || !repairs(table, options) {
+            return false;
+        }
+        if is_renamed && exposes(table, &format!("{}.{}", relation.schema, relation.name), options) {
             return false;
         }
         // The deletes under another name are in another topic.
@@ -223,6 +240,17 @@ fn repairs(table: &TableInfo, options: &Options) -> bool {
     options.settings.flag(&ON_SCHEMA_CHANGE)
         && table.is_in_snapshots
         && !overrides(&options.settings).contains_key(&table.id())
+}
+
+/// Whether records show a column that the settings hide under the name `old_id`. A failed match counts too.
+fn exposes(table: &TableInfo, old_id: &str, options: &Options) -> bool {
+    let shows = |id: &str, column: &str| -> Result<bool, Failure> {
+        let path = format!("{id}.{column}");
+        Ok(options.columns.allows(&path)? && options.rules.mask(&path)?.is_none())
+    };
+    let id = table.id();
+    let mut hidden = table.columns.iter().filter(|column| !shows(old_id, &column.name).unwrap_or(false));
+    hidden.any(|column| shows(&id, &column.name).unwrap_or(true))
 }
 
 fn may_truncate(table: &TableInfo, options: &Options) -> bool {

@@ -62,6 +62,15 @@ fn a_later_table_is_copied_unless_the_stream_has_all_its_rows() {
 }
 
 #[test]
+fn a_renamed_table_is_not_copied_if_that_would_show_hidden_columns() {
+    let tables = [TableInfo { name: "archive".into(), ..table(1) }];
+    for setting in ["column.exclude.list", "column.mask.with.3.chars"] {
+        assert!(queued(&restarted(&tables, &options(&[(setting, "public.t1.*")]))).is_empty());
+        assert_eq!(queued(&restarted(&tables, &options(&[(setting, "public.*")]))), [1]);
+    }
+}
+
+#[test]
 fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
     type Ddl = fn(&mut TableInfo);
     // The second part says whether the snapshot begins with a truncate event.
