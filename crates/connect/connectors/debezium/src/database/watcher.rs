@@ -66,8 +66,9 @@ impl Watcher {
         let pause = (start.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX);
         if self.inventory.publication.is_none() {
             // PostgreSQL 18 only logs this, and skips all changes.
-            let message = "it has been dropped, so changes may be lost. Drop the slot, and delete the \
-                           connector's offsets to copy the tables again";
+            let message = "it has been dropped, so changes may be lost. Empty the copies, which may have \
+                           deleted rows; then drop the slot, and delete the connector's offsets to \
+                           copy the tables again";
             return Err(publication::named(&self.options, Failure::fatal(message)));
         }
         if start >= self.next_statements && self.publish(connection).await? {
