@@ -2,7 +2,7 @@
 //!
 //! | Phase | A step | Next phase |
 //! |---|---|---|
-//! | `Pairing` | reads both definitions | `Source` when they fit, or the wait is over |
+//! | `Pairing` | reads both definitions | `Source` when they fit, or the wait is over; `Scanned` if it needs no copy |
 //! | `Source` | compares a chunk of the source's rows | `Copy` after the last |
 //! | `Copy` | looks for a chunk of the copy's keys in the source | `Scanned` after the last |
 //! | any | fails | `Scanned`, with a problem |
@@ -15,6 +15,7 @@ use serde_json::{Value as Json, json};
 use super::layout::Layout;
 use super::pairing::{Pairing, Plan};
 use super::pipeline::{Pipeline, Route};
+use super::queries::any_row;
 use super::rows;
 use super::session::Sessions;
 use super::tally::{Difference, Key, Tally};
@@ -135,6 +136,14 @@ impl<'a> Comparison<'a> {
         }
         self.layouts = self.read_layouts(sessions).await?;
         let [source, copy] = &self.layouts;
+        // A sink creates no table before its first row.
+        if copy.columns.is_empty() && !source.columns.is_empty() {
+            let sql = any_row(&source.own_rows(&self.route.table.quoted()), self.route.filter.as_deref());
+            if sessions.source.query(&sql, &[]).await?.is_empty() {
+                self.phase = Phase::Scanned;
+                return Ok(());
+            }
+        }
         let plan = Pairing { pipeline: self.pipeline, route: self.route, source, copy }.plan();
         let fits = plan.as_ref().is_ok_and(|plan| plan.problems.is_empty());
         // A new table or column may be on its way, like a row.

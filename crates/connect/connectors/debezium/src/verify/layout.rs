@@ -61,6 +61,11 @@ impl Layout {
         })
     }
 
+    /// What follows `FROM` for the quoted `table`. A table that inherits from it has its own topic.
+    pub fn own_rows(&self, table: &str) -> String {
+        if self.is_partitioned { table.to_owned() } else { format!("ONLY {table}") }
+    }
+
     pub fn column(&self, name: &str) -> Option<&Column> {
         self.columns.iter().find(|column| column.name == name)
     }

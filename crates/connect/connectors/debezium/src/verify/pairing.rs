@@ -31,9 +31,7 @@ impl Pairing<'_> {
             return Err(Failure::fatal("the source's table no longer exists, or has no columns"));
         }
         if self.copy.columns.is_empty() {
-            return Err(Failure::fatal(
-                "the copy does not exist; a sink creates no table before its first row",
-            ));
+            return Err(Failure::fatal("the copy does not exist, although the source's table has rows"));
         }
         let copy_name = self.route.copy.clone()?;
         let Some(mut plan) = self.source.keys.iter().find_map(|key| self.plan_with_key(key, &copy_name))
@@ -65,9 +63,9 @@ impl Pairing<'_> {
             source_key.push(source);
             copy_key.push(copy);
         }
-        let mut source = queries(self.route.table.quoted(), self.source, source_key)?;
+        let mut source = queries(&self.route.table.quoted(), self.source, source_key)?;
         source.filter.clone_from(&self.route.filter);
-        let copy = queries(copy_name.to_owned(), self.copy, copy_key)?;
+        let copy = queries(copy_name, self.copy, copy_key)?;
         Some(Plan { source, copy, problems: Vec::new() })
     }
 
@@ -124,11 +122,10 @@ impl Pairing<'_> {
 }
 
 /// `None` unless the table has a unique index on exactly these columns.
-fn queries(table: String, layout: &Layout, key: Vec<Operand>) -> Option<Queries> {
+fn queries(table: &str, layout: &Layout, key: Vec<Operand>) -> Option<Queries> {
     let position = |name: &String| key.iter().position(|operand| operand.column.name == *name);
     let mut indexes = layout.keys.iter().filter(|index| index.len() == key.len());
     let index_order = indexes.find_map(|index| index.iter().map(position).collect::<Option<Vec<usize>>>())?;
-    // A table that inherits from this one has its own topic.
-    let from = if layout.is_partitioned { table } else { format!("ONLY {table}") };
+    let from = layout.own_rows(table);
     Some(Queries { from, filter: None, key, index_order, values: Vec::new() })
 }

@@ -87,6 +87,12 @@ impl Queries {
     }
 }
 
+/// Returns a row if the table has one that the publication's condition allows.
+pub fn any_row(from: &str, filter: Option<&str>) -> String {
+    let filter = filter.unwrap_or("true");
+    format!("SELECT 1 FROM {from} t WHERE ({filter}) LIMIT 1")
+}
+
 fn list(expressions: impl Iterator<Item = String>) -> String {
     expressions.collect::<Vec<_>>().join(", ")
 }

@@ -93,7 +93,7 @@ fn the_copy_must_have_what_filters_and_masks_leave() {
 fn what_is_not_compared_is_a_problem() {
     run(async {
         let tables = "
-            CREATE TABLE shop.a (id int PRIMARY KEY);
+            CREATE TABLE shop.a (id int PRIMARY KEY); INSERT INTO shop.a VALUES (1);
             CREATE TABLE shop.b (id int PRIMARY KEY); CREATE TABLE copy.b (id int UNIQUE);
             CREATE TABLE shop.c (id int PRIMARY KEY, d date); CREATE TABLE copy.c (id int PRIMARY KEY);
             CREATE TABLE shop.d (id int PRIMARY KEY, d date); CREATE TABLE copy.d (id int PRIMARY KEY, d int);";
@@ -106,5 +106,24 @@ fn what_is_not_compared_is_a_problem() {
         }
         let more = [("transforms", "cast"), ("transforms.cast.type", "Cast$Value")];
         assert!(verify(&database, &more).await.unwrap_err().message.contains("the transform cast"));
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_table_without_published_rows_needs_no_copy() {
+    run(async {
+        let tables = "
+            CREATE TABLE shop.a (id int PRIMARY KEY);
+            CREATE TABLE shop.b (id int PRIMARY KEY); INSERT INTO shop.b VALUES (3);
+            CREATE PUBLICATION part FOR TABLE shop.a, shop.b WHERE (id < 3);";
+        let database = create("verify_empty", tables).await;
+        let tables = verify(&database, &[("publication.name", "part")]).await.unwrap();
+        for table in [&tables[0], &tables[1]] {
+            assert_eq!(
+                json!([table["different"], table["unverified"], table["problems"]]),
+                json!([0, 0, []])
+            );
+        }
     });
 }
