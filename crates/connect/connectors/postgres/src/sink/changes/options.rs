@@ -67,11 +67,11 @@ impl Options {
         })
     }
 
-    /// Applies `field.include.list` and `field.exclude.list`. A topic that no included field applies to keeps
-    /// all its fields.
+    /// Applies `field.include.list` and `field.exclude.list`. As in Debezium, a topic that no included field
+    /// applies to keeps only its key.
     pub fn writes_field(&self, topic: &str, field: &str) -> bool {
-        let mut included = self.included.iter().filter_map(|entry| field_for(entry, topic)).peekable();
-        let is_included = included.peek().is_none() || included.any(|name| name == field);
+        let mut included = self.included.iter().filter_map(|entry| field_for(entry, topic));
+        let is_included = self.included.is_empty() || included.any(|name| name == field);
         is_included && self.excluded.iter().all(|entry| field_for(entry, topic) != Some(field))
     }
 }
@@ -162,4 +162,19 @@ fn check(settings: &Settings) -> Result<(), Problem> {
         return Err(Problem::invalid(&zone, settings.text(&zone), reason));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::settings::TABLE;
+    use super::*;
+
+    #[test]
+    fn included_fields_of_one_topic_leave_out_those_of_others() {
+        let settings = Settings::of(TABLE, &[("connection.url", ""), ("field.include.list", "a:x")]).unwrap();
+        let options = Options::new(&settings).unwrap();
+        assert!(options.writes_field("a", "x"));
+        assert!(!options.writes_field("a", "y"));
+        assert!(!options.writes_field("b", "x"));
+    }
 }
