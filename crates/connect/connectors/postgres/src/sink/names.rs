@@ -16,6 +16,8 @@ pub struct Names {
     /// The pairs of topic and table in `topics.to.tables.mapping`.
     mapping: Vec<(String, String)>,
     keeps_case: bool,
+    /// PostgreSQL changes only ASCII letters to lower case, but Debezium's sink changes all in a column's name.
+    pub lowers_all_letters: bool,
 }
 
 impl Names {
@@ -32,6 +34,7 @@ impl Names {
             normalizes: settings.flag(&NORMALIZES),
             mapping,
             keeps_case: settings.is(&QUOTES, "always") && settings.flag(&AIVEN_QUOTES),
+            lowers_all_letters: false,
         })
     }
 
@@ -85,6 +88,8 @@ impl Names {
 
     /// A name as PostgreSQL stores it; `None` if it is empty or contains a zero byte.
     pub fn stored(&self, name: &str) -> Option<String> {
+        let lowered = self.lowers_all_letters.then(|| name.to_lowercase());
+        let name = lowered.as_deref().unwrap_or(name);
         let name = &name[..name.floor_char_boundary(NAME_BYTES_MAX)];
         if name.is_empty() || name.contains('\0') {
             return None;

@@ -2,7 +2,7 @@
 
 use klamm_connect_api::{Failure, Settings, Value};
 
-use super::changes::options::{Options, translate};
+use super::changes::options::{Options, translate, writer_config};
 use super::config::Config;
 use super::url;
 use crate::connection;
@@ -27,8 +27,8 @@ impl Target {
     /// # Errors
     /// The settings are invalid.
     pub fn of_debezium_sink(settings: &Settings) -> Result<Target, Failure> {
-        let target = Target::of_jdbc_sink(&translate(settings)?)?;
-        Ok(Target { changes: Some(Options::new(settings)?), ..target })
+        let connection = url::options(&translate(settings)?)?;
+        Ok(Target { connection, config: writer_config(settings)?, changes: Some(Options::new(settings)?) })
     }
 
     /// Whether the sink takes the row out of a change event itself.

@@ -98,7 +98,9 @@ pub fn writer_config(settings: &Settings) -> Result<Config, Problem> {
         "hex" => Some(Encoding::Hex),
         _ => Some(Encoding::Base64),
     };
-    Ok(Config { class: Class::Debezium, encoding, ..Config::new(&translate(settings)?)? })
+    let mut config = Config::new(&translate(settings)?)?;
+    config.names.lowers_all_letters = !settings.flag(&QUOTES);
+    Ok(Config { class: Class::Debezium, encoding, ..config })
 }
 
 /// The settings with which the other JDBC sinks connect to the same database, and write rows in the same way.
@@ -176,5 +178,14 @@ mod tests {
         assert!(options.writes_field("a", "x"));
         assert!(!options.writes_field("a", "y"));
         assert!(!options.writes_field("b", "x"));
+    }
+
+    #[test]
+    fn unquoted_columns_have_all_letters_in_lower_case() {
+        for (quotes, expected) in [("false", "änderung"), ("true", "Änderung")] {
+            let settings =
+                Settings::of(TABLE, &[("connection.url", ""), ("quote.identifiers", quotes)]).unwrap();
+            assert_eq!(writer_config(&settings).unwrap().names.stored("Änderung").as_deref(), Some(expected));
+        }
     }
 }
