@@ -238,7 +238,9 @@ impl Applier {
         if let Some(found) = table.known.iter().rposition(|known| known.reading.matches(&event.sink.record)) {
             return Ok(Some(found));
         }
-        let Some(reading) = Reading::new(event, &self.options, &self.writer.config)? else { return Ok(None) };
+        let Some(reading) = Reading::new(event, &table.columns, &self.options, &self.writer.config)? else {
+            return Ok(None);
+        };
         if self.options.drops && event.position.is_none() {
             let message =
                 "keeps its columns despite klamm.drop.columns, because flattened events have no position";

@@ -8,6 +8,7 @@ use super::event::Event;
 use super::history::SourceColumn;
 use super::options::Options;
 use super::types::type_of;
+use crate::sink::catalog::Columns;
 use crate::sink::config::Config;
 use crate::sink::fields::select;
 use crate::sink::shape::RecordShape;
@@ -57,14 +58,25 @@ pub struct Reading {
 
 impl Reading {
     /// `None` if the row has no schema.
-    pub fn new(event: &Event, options: &Options, config: &Config) -> Result<Option<Reading>, Failure> {
+    pub fn new(
+        event: &Event,
+        existing: &Columns,
+        options: &Options,
+        config: &Config,
+    ) -> Result<Option<Reading>, Failure> {
         let record = &event.sink.record;
         let Value::Struct(example) = &record.value.value else { return Ok(None) };
         let row_schema = example.schema();
+        let exists = |name: &str| config.names.stored(name).is_some_and(|name| existing.get(&name).is_some());
+        // Debezium's sink uses the source's name even if a transform has renamed the field, so its tables have that.
+        let has_source_name =
+            |name: &str, field: &str| row_schema.index_of(name).is_none() && exists(name) && !exists(field);
         let as_column = |field: &Field| {
             // Only the row has the propagated name and type of a field of the key.
             let field = row_schema.index_of(&field.name).map_or(field, |index| &row_schema.fields()[index]);
-            let name = field.schema.parameter(COLUMN_NAME).filter(|name| is_adjusted(name, &field.name));
+            let name = field.schema.parameter(COLUMN_NAME);
+            let name =
+                name.filter(|name| is_adjusted(name, &field.name) || has_source_name(name, &field.name));
             let name = name.unwrap_or(&field.name);
             Some(Field::new(config.names.stored(name).unwrap_or_default(), field.schema.clone()))
         };

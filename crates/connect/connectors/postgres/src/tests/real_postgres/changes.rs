@@ -122,3 +122,16 @@ async fn a_late_partition_removes_neither_a_column_nor_rows() {
     );
     assert_eq!(database.rows("SELECT * FROM s.t ORDER BY 1").await, ["1|new", "2|NULL"]);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_renamed_field_keeps_the_column_that_debeziums_sink_has_created() {
+    let tables = "CREATE SCHEMA s; CREATE TABLE s.t (id int PRIMARY KEY, original text)";
+    let mut database = Database::new("source_name", tables).await;
+    let schema = optional(Type::String).with_parameter("__debezium.source.column.name", "original");
+    let mut flattened = event(1, "c", "*id:INT4:1");
+    flattened.record.value = row(vec![("renamed", schema, "one".into())]);
+    flattened.origin.partition.topic = "p.s.t".into();
+    apply(&database, &[flattened]).await.unwrap();
+    assert_eq!(database.rows("SELECT * FROM s.t").await, ["1|one"]);
+}
