@@ -55,7 +55,11 @@ impl Limit {
         match (self, value) {
             // Each element has been checked.
             (_, Value::Array(_)) if is_array => true,
-            _ if is_array => text.split(['{', '}', ',', '"']).all(|it| it == "NULL" || self.keeps_text(it)),
+            _ if is_array => {
+                // Only bounds such as `[0:1]=` precede the first brace.
+                let mut elements = text.split(['{', '}', ',', '"']).skip(1);
+                elements.all(|it| it == "NULL" || self.keeps_text(it))
+            }
             (Limit::Real | Limit::Double, Value::Float32(_)) | (Limit::Double, Value::Float64(_)) => true,
             (Limit::Real, Value::Float64(number)) if f64::from(*number as f32) == *number => true,
             _ => self.keeps_text(text),
@@ -155,5 +159,12 @@ mod tests {
         ] {
             assert!(limit.keeps_text(kept) && !limit.keeps_text(changed), "{kept} {changed}");
         }
+    }
+
+    #[test]
+    fn the_bounds_of_an_array_are_no_time() {
+        let keeps = |text: &str| Limit::Date.keeps(&Value::from(text), text, true);
+        assert!(keeps("[0:1]={2020-01-01,NULL}"));
+        assert!(!keeps("{2020-01-01T10:00}"));
     }
 }
