@@ -206,7 +206,10 @@ fn first_cast(schema: &Schema, format: Format, column_type: &str) -> Option<&'st
     let takes_floats =
         is_integer || matches!(column_type, "real" | "double precision" | "text" | "character varying");
     let is_decimal = schema.logical() == Some(Logical::Decimal) || format.meaning == Meaning::VariableDecimal;
-    let is_number_text = schema.name.is_none() && source_type(schema).is_some();
+    // A text column of the source may have an amount with its currency sign.
+    let is_text_type = |name: &str| name.contains("text") || name.contains("char");
+    let is_number_text =
+        schema.name.is_none() && source_type(schema).is_some_and(|name| !is_text_type(&name));
     let is_number = schema.kind != Type::String || is_number_text;
     match schema.kind {
         // As a text, an amount would be read by the rules of the server's locale.
@@ -226,7 +229,7 @@ mod tests {
     use super::super::fields::select;
     use super::super::settings::TABLE;
     use super::*;
-    use crate::tests::records::change;
+    use crate::tests::records::{change, optional};
 
     #[test]
     fn a_placeholder_is_not_written_and_a_new_row_without_its_value_is_reported() {
@@ -242,5 +245,14 @@ mod tests {
         let layout = Layout::new(shapes, "t", &Columns::default(), &fields, &config).unwrap();
         assert!(!layout.sql.contains("\"v\""), "{}", layout.sql);
         assert_eq!([0, 1, 1].map(|count| layout.warning(count).is_some()), [false, true, false]);
+    }
+
+    #[test]
+    fn a_text_of_the_source_is_read_as_money_and_not_as_a_number() {
+        for (source, expected) in [("VARCHAR", None), ("NUMERIC", Some("::numeric"))] {
+            let schema =
+                optional(Type::String).with_parameter("__debezium.source.column.type", source).build();
+            assert_eq!(first_cast(&schema, Format::new(Some(&schema), "money"), "money"), expected);
+        }
     }
 }
