@@ -12,8 +12,9 @@ use crate::sink::config::Config;
 use crate::sink::ddl::default_literal;
 
 /// The remedy for a table that its events can no longer make right.
-pub const REBUILD: &str = "to rebuild the table, stop the connector, set its offsets of this topic to the end, drop \
-                           the table in the sink's database, resume, and run `klamm connector snapshot` for the source";
+pub const REBUILD: &str = "to rebuild the table, stop the connector, save the rows and definitions that only the \
+                           copy has, set the offsets of the table's topics to the end, drop the table in the sink's \
+                           database, resume, and run `klamm connector snapshot` for each source table of those topics";
 
 pub struct Evolution<'a> {
     /// The quoted name.

@@ -120,6 +120,7 @@ async fn a_late_partition_removes_neither_a_column_nor_rows() {
         failure.kind == FailureKind::Fatal && failure.message.contains("several partitions"),
         "{failure}"
     );
+    assert!(failure.message.contains("for each source table"), "{failure}");
     assert_eq!(database.rows("SELECT * FROM s.t ORDER BY 1").await, ["1|new", "2|NULL"]);
 }
 
