@@ -114,7 +114,7 @@ pub const SCHEDULE: Setting = Setting::long("rotate.schedule.interval.ms")
     .default("-1")
     .doc("If it is positive, objects are uploaded at these intervals of the clock, counted from midnight in timezone.");
 pub const EXISTING: Setting = Setting::string("klamm.existing.objects")
-    .default("fail")
+    .default("auto")
     .rule(Rule::OneOfAnyCase(&["auto", "fail", "replace"]))
     .doc("What happens if an object exists with other content. auto is fail if the credentials may read the bucket.");
 pub const BUFFER: Setting = Setting::long("klamm.buffer.bytes")

@@ -56,12 +56,12 @@ async fn write(of_other_names: Refusal, pairs: Pairs<'_>) -> (Result<(), Failure
 }
 
 #[tokio::test]
-async fn credentials_that_may_only_write_suffice_only_on_request() {
-    assert_eq!(write(DENIED, &[("klamm.existing.objects", "auto")]).await, (Ok(()), 1));
-    assert_eq!(write(DENIED, &[]).await, (Err(FailureKind::Fatal), 0));
+async fn credentials_that_may_only_write_suffice_unless_the_check_is_required() {
+    assert_eq!(write(DENIED, &[]).await, (Ok(()), 1));
+    assert_eq!(write(DENIED, &[("klamm.existing.objects", "fail")]).await, (Err(FailureKind::Fatal), 0));
 }
 
 #[tokio::test]
 async fn an_object_that_exists_and_cannot_be_read_is_kept() {
-    assert_eq!(write(MISSING, &[("klamm.existing.objects", "auto")]).await, (Err(FailureKind::Fatal), 0));
+    assert_eq!(write(MISSING, &[]).await, (Err(FailureKind::Fatal), 0));
 }
