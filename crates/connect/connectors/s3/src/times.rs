@@ -48,9 +48,15 @@ impl Times {
 
 fn millis(schema: Option<&Schema>, value: &Value) -> Option<i64> {
     match value {
-        Value::String(text) => text.parse().ok().or_else(|| parse_iso(text)),
-        Value::Float64(number) if number.is_finite() => Some(*number as i64),
-        Value::Decimal(number) => Some(number.to_f64() as i64),
+        Value::String(text) => text.parse().ok().and_then(plausible).or_else(|| parse_iso(text)),
+        Value::Float64(number) => plausible(*number as i64),
+        Value::Decimal(number) => plausible(number.to_f64() as i64),
         _ => millis_of(schema, value),
     }
+}
+
+/// Accepts the milliseconds from September 2001 to 2286, which have 13 digits. Other texts and fractions are
+/// more likely seconds, or dates such as 20240131.
+fn plausible(millis: i64) -> Option<i64> {
+    (1_000_000_000_000..10_000_000_000_000).contains(&millis).then_some(millis)
 }

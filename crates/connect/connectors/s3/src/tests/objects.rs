@@ -99,6 +99,9 @@ fn the_time_can_be_a_field() {
         assert_eq!(of(time).unwrap(), "year=2024/month=12/day=31/hour=23");
     }
     assert_eq!([Value::Null, "yesterday".into(), Value::Boolean(true)].map(of), [None, None, None]);
+    for time in [Value::Float64(1_735_689_599.5), "1735689599".into(), "20241231".into()] {
+        assert_eq!(of(time), None);
+    }
 }
 
 #[test]
