@@ -109,6 +109,25 @@ fn marker_of(key: &str) -> [u8; MARKER_BYTES] {
     key.bytes().fold(BASIS, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME)).to_be_bytes()
 }
 
+/// Whether `stored` is the file `own` with any marker. Other versions of the sink have other markers.
+pub fn equals_except_marker(stored: &[u8], own: &[u8]) -> bool {
+    if stored.len() != own.len() {
+        return false;
+    }
+    let Some(last) = own.len().checked_sub(MARKER_BYTES) else { return false };
+    let mut at = 0;
+    while at < last {
+        if own[at..].starts_with(&own[last..]) && stored[at..].starts_with(&stored[last..]) {
+            at += MARKER_BYTES;
+        } else if own[at] == stored[at] {
+            at += 1;
+        } else {
+            return false;
+        }
+    }
+    true
+}
+
 /// Returns the first `len` bytes of the records in a file that [`Container`] has written with this codec, or
 /// `None` if it is another file.
 pub fn beginning(file: &[u8], codec: Codec, len: usize) -> Option<Vec<u8>> {

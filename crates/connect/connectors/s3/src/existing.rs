@@ -8,6 +8,7 @@
 
 use klamm_connect_api::{Bytes, Failure};
 
+use crate::container::equals_except_marker;
 use crate::object::{Object, Packing};
 
 /// Number of bytes that a repetition reads beyond the length of its own object. The object of the predecessor
@@ -26,7 +27,7 @@ pub struct Packed {
 /// How a stored object relates to the new one with the same key.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Existing {
-    /// It has the same bytes, so no upload is needed.
+    /// It has the same bytes, except perhaps for Avro's marker, so no upload is needed.
     Equal,
     /// An interrupted upload of the same plan has left it, and it must be replaced.
     Unfinished,
@@ -54,7 +55,8 @@ impl Packed {
 
     /// `stored` is the beginning of the stored object, with at most [`Packed::compared_bytes`].
     pub fn compare(&self, stored: &[u8], is_repetition: bool) -> Existing {
-        if stored == self.content {
+        let is_avro = matches!(self.packing, Packing::Avro(_));
+        if stored == self.content || (is_avro && equals_except_marker(stored, &self.content)) {
             Existing::Equal
         } else if is_repetition && self.has_same_first_record(stored) {
             Existing::Unfinished

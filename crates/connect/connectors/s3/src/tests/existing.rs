@@ -96,3 +96,18 @@ async fn a_repetition_without_its_first_record_does_not_store_the_others_twice()
     open_with(&host, folder.path(), &[]).await.put(vec![row(1, "b")]).await.unwrap();
     assert_eq!(host.sink_offsets.take(), position(2));
 }
+
+#[tokio::test]
+async fn an_avro_file_with_another_marker_is_equal() {
+    let folder = tempfile::tempdir().unwrap();
+    let pairs = [("format.class", AVRO)];
+    write(&Rc::default(), folder.path(), &pairs, &["a"]).await.unwrap();
+    let mut old = contents(folder.path()).remove(0);
+    let last = old.len() - 16;
+    let first = old.windows(16).position(|bytes| bytes == &old[last..]).unwrap();
+    old[first..first + 16].fill(7);
+    old[last..].fill(7);
+    std::fs::write(folder.path().join("topics/t/partition=0/t+0+0000000000.avro"), &old).unwrap();
+    write(&Rc::default(), folder.path(), &pairs, &["a"]).await.unwrap();
+    assert_eq!(contents(folder.path()), [old]);
+}
