@@ -1,6 +1,6 @@
 //! Collects the items of records, and sends them in bulk requests.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
 use klamm_connect_api::{Context, Failure, Origin};
@@ -60,6 +60,7 @@ impl Sender {
         let mut bulk = std::mem::replace(&mut self.bulk, Bulk::new(options.request_limits));
         let records = std::mem::take(&mut self.records);
         let mut higher_versions = HashMap::new();
+        let mut malformed = HashSet::new();
         let mut retries = options.retries;
         while let Some((items, body)) = bulk.next_request() {
             let count = items.len();
@@ -80,6 +81,9 @@ impl Sender {
                 {
                     higher_versions.insert(index, current_version(reason).unwrap_or_default());
                 }
+                if matches!(outcome, Outcome::Malformed(_)) {
+                    malformed.insert(index);
+                }
                 let record = &records[index];
                 self.refusals.refused(&record.origin, record.ids, outcome, options).await?;
             }
@@ -96,6 +100,8 @@ impl Sender {
             let conflict = higher_versions.get(&index).copied().map(Cause::HigherVersion);
             match conflict.or(record.missing.map(Cause::MissingValue)) {
                 Some(cause) => self.unconfirmed.add(&record.origin, document, cause),
+                // A skipped record has not replaced the document.
+                None if malformed.contains(&index) => {}
                 None => self.unconfirmed.confirm(&record.origin.partition, document),
             }
         }

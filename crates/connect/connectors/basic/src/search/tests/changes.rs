@@ -137,6 +137,20 @@ async fn a_conflict_stops_the_task_unless_the_record_is_repeated() {
 }
 
 #[tokio::test]
+async fn a_skipped_record_confirms_no_conflict() {
+    let conflict = json!({ "type": "version_conflict_engine_exception", "reason": "current version [8]" });
+    let malformed = json!({ "type": "mapper_parsing_exception", "reason": "failed to parse field [n]" });
+    let body = json!({ "items": [
+        { "index": { "status": 409, "error": conflict } },
+        { "index": { "status": 400, "error": malformed } },
+    ] });
+    let server = server_with(move |_| Reply::json(200, body.clone())).await;
+    let mut task = Task::start::<Confluent>(&server.url, &[NO_SCHEMA]).await;
+    task.put([record("t", 5, "k", "n", 1), record("t", 6, "k", "n", 2)]).await.unwrap();
+    assert_fails(judged(&mut task, 7, 7).1, FailureKind::Fatal, "the version 8");
+}
+
+#[tokio::test]
 async fn a_truncate_in_a_topic_with_several_partitions_stops_the_task() {
     let server = server_with(accepted).await;
     let mut task = Task::start::<Aiven>(&server.url, &[("klamm.truncate.enabled", "true")]).await;
