@@ -41,7 +41,7 @@ fn embedded(out: &mut Vec<u8>, value: &Value) {
             }
         }),
         _ => match value.as_millis() {
-            Some(millis) => temporal(out, value, millis),
+            Some(millis) => temporal(out, millis),
             None => write_display(out, value),
         },
     }
@@ -75,13 +75,13 @@ fn quoted(out: &mut Vec<u8>, text: &str) {
     out.push(b'"');
 }
 
-/// Appends a date, a time or a timestamp. As in Java, a timestamp at midnight has only its date.
-fn temporal(out: &mut Vec<u8>, value: &Value, millis: i64) {
+/// Appends a date, a time or a timestamp. The instant decides the form, and not the type of the value: before
+/// 2 January 1970 only the time is written, and at midnight only the date.
+fn temporal(out: &mut Vec<u8>, millis: i64) {
     let time = millis.rem_euclid(DAY_MS);
-    let is_time_of_day = matches!(value, Value::Time(_)) && millis < DAY_MS;
-    if !is_time_of_day {
-        let (year, month, day) = date_of_days(millis.div_euclid(DAY_MS));
-        write_display(out, &format_args!("{year:04}-{month:02}-{day:02}"));
+    if millis >= DAY_MS {
+        let (year, month, day) = date_of_days(millis / DAY_MS);
+        write_display(out, &format_args!("{year}-{month:02}-{day:02}"));
         if time == 0 {
             return;
         }

@@ -3,26 +3,8 @@
 //! Two further differences need no exception. The replay sets `replace.null.with.default` to Java's default,
 //! and it compares the guess for a header before the converter checks that it keeps the text.
 
-use klamm_connect_api::{SchemaAndValue, Value};
+use klamm_connect_api::SchemaAndValue;
 use serde_json::Value as Json;
-
-use crate::logical::DAY_MS;
-
-/// In a header, Java writes only the time of day of everything before 2 January 1970.
-pub fn has_early_date(value: &Value) -> bool {
-    match value {
-        Value::Date(days) => *days < 1,
-        Value::Timestamp(millis) => *millis < DAY_MS,
-        Value::Array(values) => values.iter().any(has_early_date),
-        Value::Map(entries) => {
-            entries.iter().any(|(key, value)| has_early_date(key) || has_early_date(value))
-        }
-        Value::Struct(fields) => {
-            fields.iter().filter_map(|(field, _)| fields.get(&field.name)).any(has_early_date)
-        }
-        _ => false,
-    }
-}
 
 /// Whether `JsonConverter` may read `found` where Java reads `expected`.
 pub fn allows_json(case: &Json, found: &Result<SchemaAndValue, String>, expected: &SchemaAndValue) -> bool {

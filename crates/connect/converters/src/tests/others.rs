@@ -31,7 +31,7 @@ fn a_header_stays_text_unless_its_guessed_value_is_written_the_same() {
         assert_eq!(decode(header, text).unwrap().value, Value::from(text));
     }
     assert_eq!(decode(header, "7").unwrap().value, Value::Int8(7));
-    assert_eq!(decode(header, "1969-12-31").unwrap().value, Value::Date(-1));
+    assert_eq!(decode(header, "1969-12-31").unwrap().value, Value::from("1969-12-31"));
     assert_eq!(decode(header, b"\xff").unwrap().value, Value::Bytes(vec![0xff_u8].into()));
 }
 
