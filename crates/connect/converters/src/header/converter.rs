@@ -15,20 +15,8 @@ pub(crate) fn make(_: &Settings, _: Role) -> Result<Box<dyn Converter>, Failure>
 }
 
 /// Returns the value that a constant in a setting stands for (Kafka: `Values.parseString`), or `None` if the
-/// text is nested more than 100 levels deep. A scalar that would be written differently, such as `007`, stays
-/// text.
+/// text is nested more than 100 levels deep. `1.0` becomes 1, as in the headers that consumers already read.
 pub fn parse_literal(text: &str) -> Option<SchemaAndValue> {
-    let schemas = Schemas::new();
-    let guess = parse(text, &schemas)?;
-    match guess.value {
-        Value::Null | Value::Array(_) | Value::Map(_) => Some(guess),
-        _ => Some(guess_or_text(guess, text, &schemas)),
-    }
-}
-
-/// Java's guess, whether or not it keeps the text.
-#[cfg(test)]
-pub(crate) fn unchecked_guess(text: &str) -> Option<SchemaAndValue> {
     parse(text, &Schemas::new())
 }
 

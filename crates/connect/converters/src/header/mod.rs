@@ -12,5 +12,3 @@ mod tokens;
 
 pub(crate) use converter::make;
 pub use converter::parse_literal;
-#[cfg(test)]
-pub(crate) use converter::unchecked_guess;

@@ -11,7 +11,7 @@ use super::intended::allows_json;
 use super::notation::{accepted, bytes, compare, data, replay};
 use super::{bad_record, converter, encode};
 use crate::charset::utf8;
-use crate::header::unchecked_guess;
+use crate::header::parse_literal;
 
 #[test]
 fn results_equal_the_recorded_ones() {
@@ -59,7 +59,7 @@ fn check(converter: &mut dyn Converter, case: &Json) -> Result<(), String> {
         if let Some(read) = case.get("read") {
             let input = shown(bytes(&case["bytes"]));
             let header = input.as_ref().filter(|_| is_header);
-            let found = match header.and_then(|header| unchecked_guess(&utf8(header))) {
+            let found = match header.and_then(|header| parse_literal(&utf8(header))) {
                 Some(guess) => Ok(guess),
                 None => converter.decode("topic", input.as_ref()).map_err(bad_record),
             };
