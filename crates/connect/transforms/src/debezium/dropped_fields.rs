@@ -49,7 +49,9 @@ impl DroppedFields {
         let Some(header) = record.headers.iter().find(|header| *header.key == *self.header) else {
             return Ok(());
         };
-        let names: Vec<Arc<str>> = match &header.value.value {
+        // The header converter leaves a list with spaces as text.
+        let parsed = header.value.value.as_str().and_then(klamm_connect_converters::parse_literal);
+        let names: Vec<Arc<str>> = match &parsed.as_ref().unwrap_or(&header.value).value {
             Value::Null => return Ok(()),
             Value::Array(names) if names.is_empty() => return Ok(()),
             Value::Array(names) => names.iter().filter_map(Value::as_str).map(Arc::from).collect(),

@@ -34,7 +34,7 @@ const OLD_DELETE_MODE: Setting = Setting::string("delete.handling.mode")
     .rule(Rule::OneOfAnyCase(&["drop", "none", "rewrite"]))
     .doc("Without delete.tombstone.handling.mode: whether a delete is dropped, has a null value, or is rewritten.");
 const OLD_DROPS_TOMBSTONES: Setting = Setting::new("drop.tombstones", Kind::Boolean)
-    .doc("Without delete.tombstone.handling.mode: whether tombstones are dropped.");
+    .doc("Where delete.handling.mode applies: whether tombstones are dropped.");
 pub const SETTINGS: &[Setting] = &[
     MODE,
     ROUTE,
@@ -83,16 +83,19 @@ struct ExtractNewRecordState {
 
 /// Returns what a delete becomes, and whether tombstones are kept.
 ///
-/// The two older settings mean what they did up to Debezium 3.1, where each drops by default.
+/// The two older settings mean what they did up to Debezium 3.1. But `drop.tombstones` alone has no effect, as
+/// in later versions: its older meaning would drop the deletes of a working copy.
 fn handling_of_deletes(settings: &Settings) -> (Deletes, bool) {
-    let has_older = settings.is_set(&OLD_DELETE_MODE) || settings.is_set(&OLD_DROPS_TOMBSTONES);
-    if has_older && !settings.is_set(&MODE) {
+    if settings.is_set(&OLD_DELETE_MODE) && !settings.is_set(&MODE) {
         let deletes = match settings.text(&OLD_DELETE_MODE).to_ascii_lowercase().as_str() {
             "none" => Deletes::NullWithSchema,
             "rewrite" => Deletes::OldRow,
             _ => Deletes::Dropped,
         };
         return (deletes, settings.is(&OLD_DROPS_TOMBSTONES, "false"));
+    }
+    if settings.is_set(&OLD_DROPS_TOMBSTONES) {
+        tracing::warn!("drop.tombstones has no effect here; delete.tombstone.handling.mode decides");
     }
     let deletes = match settings.text(&MODE).to_ascii_lowercase().as_str() {
         "drop" => Deletes::Dropped,

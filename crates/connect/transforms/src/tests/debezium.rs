@@ -9,7 +9,8 @@ fn the_older_settings_decide_about_deletes_unless_the_newer_one_is_set() {
     for (settings, of_delete, of_tombstone) in [
         ("delete.handling.mode=rewrite drop.tombstones=true", "( b1 strue", "dropped"),
         ("delete.handling.mode=none drop.tombstones=false", "; _", "= ="),
-        ("drop.tombstones=false", "dropped", "= ="),
+        ("drop.tombstones=false", "; _", "dropped"),
+        ("drop.tombstones=true", "; _", "dropped"),
         ("delete.handling.mode=drop delete.tombstone.handling.mode=tombstone", "; _", "dropped"),
     ] {
         for class in ["ExtractNewRecordState", "UnwrapFromEnvelope"] {

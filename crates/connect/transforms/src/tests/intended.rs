@@ -6,9 +6,9 @@ use klamm_java::time::DAY_MS;
 use super::read::{Words, text};
 use crate::times::parse_iso;
 
-/// Java replaces null also in a sink, and Debezium 3.7 ignores `drop.tombstones`.
+/// Java replaces null also in a sink.
 pub fn with_javas_defaults(case: &str) -> String {
-    let case = case.replace(" drop.tombstones=false", "");
+    let case = case.to_owned();
     if case.contains(" replace.null.with.default=") { case } else { case + " replace.null.with.default=true" }
 }
 
@@ -29,7 +29,6 @@ impl Difference<'_> {
                 self.is_out_of_range() || self.reads_iso() || self.has_misleading_format()
             }
             "MaskField" => self.passes_tombstone(),
-            "InsertHeader" => self.keeps_literal(),
             "ExtractNewRecordState" => self.keeps_null_when_dropping_fields(),
             _ => false,
         }
@@ -84,14 +83,6 @@ impl Difference<'_> {
         let (_, record) = Words::new(self.input).record();
         let part = if self.case.contains("$Key") { record.key } else { record.value };
         self.java == "refused" && part.value.is_null()
-    }
-
-    /// Java makes a number or a date of a literal that is then written differently.
-    fn keeps_literal(&self) -> bool {
-        self.setting("value.literal").is_some_and(|literal| {
-            let is_plain_integer = literal.parse::<i64>().is_ok_and(|number| number.to_string() == literal);
-            !is_plain_integer && self.klamm.ends_with(&format!(" STRING s{literal}"))
-        })
     }
 
     /// Debezium ignores `replace.null.with.default=false` when it drops fields.

@@ -66,14 +66,6 @@ fn records_with_equal_schemas_share_the_derived_one() {
 }
 
 #[test]
-fn a_literal_keeps_its_text() {
-    assert_eq!(
-        answer("InsertHeader header=h value.literal=007", "- t - - - _ - _"),
-        "t - - = = h STRING s007"
-    );
-}
-
-#[test]
 fn the_topic_is_taken_from_a_key_a_field_or_a_header() {
     let input = "- t - - - sk - { sf sv } h - sx";
     assert_eq!(answer("ExtractTopic$Key", input), "k - - = = h - sx");
