@@ -2,7 +2,7 @@
 //!
 //! A refusal that concerns one topic is returned with its name, so that it does not hold up the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_client_core::admin::acls::{AclFilter, ResourceType as AclResource, create_acls, describe_acls};
 use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, describe_configs};
@@ -10,9 +10,9 @@ use klamm_client_core::admin::topics::{
     CreatePartitionsTopic, create_partitions, create_topics, describe_topics, list_topics,
 };
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, Settings, Warnings};
+use klamm_connect_api::{Failure, FailureKind, Settings, Warnings};
 
-use super::readiness::{PartitionCounts, Refusals};
+use super::readiness::{PartitionCounts, Refusals, loses_records};
 use super::selection::{Selection, TopicConfig};
 use crate::clients::{self, Side};
 use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
@@ -24,12 +24,22 @@ const SETTINGS_REMEDY: &str = "let the target accept these settings; if the copy
 /// The settings of each topic, or why they cannot be read.
 type Configs = BTreeMap<String, Result<Vec<TopicConfig>, String>>;
 
+/// The result of one attempt to correct the settings of copies, by the names of their originals.
+#[derive(Default)]
+struct SyncOutcome {
+    refusals: Refusals,
+    /// The copies that lose records unless they are corrected.
+    lossy: BTreeSet<String>,
+}
+
 /// The topics of both clusters.
 pub struct Topics {
     source: Cluster,
     target: Cluster,
     selection: Selection,
     replication_factor: i64,
+    /// The topics that are copied although their settings could not be compared or corrected.
+    unsynced: Refusals,
     warnings: Warnings,
 }
 
@@ -42,6 +52,7 @@ impl Topics {
             target: clients::admin(settings, Side::Target, "replication-target-admin")?,
             selection: Selection::new(settings)?,
             replication_factor: settings.number(&REPLICATION_FACTOR),
+            unsynced: Refusals::new(),
             warnings,
         })
     }
@@ -79,6 +90,7 @@ impl Topics {
                 copies.insert(topic.clone(), count);
             }
         }
+        self.unsynced.retain(|topic, _| copies.contains_key(topic));
         let mut refusals = self.add_topics(originals, &mut copies).await?;
         if self.learns_from(&refusals) {
             refusals = self.add_topics(originals, &mut copies).await?;
@@ -188,57 +200,89 @@ impl Topics {
     }
 
     /// Changes the settings of copies that differ from those of their originals. Returns the originals whose copies
-    /// may still differ.
+    /// would still lose records, and warns of the others that may differ.
     ///
     /// # Errors
     /// A cluster has not answered.
     pub async fn sync_configs(&mut self, originals: &PartitionCounts) -> Result<Refusals, Failure> {
-        let refusals = self.change_configs(originals).await?;
-        if self.learns_from(&refusals) { self.change_configs(originals).await } else { Ok(refusals) }
+        let mut outcome = self.change_configs(originals).await?;
+        if self.learns_from(&outcome.refusals) {
+            outcome = self.change_configs(originals).await?;
+        }
+        let SyncOutcome { refusals, lossy } = outcome;
+        let (held, unsynced): (Refusals, Refusals) =
+            refusals.into_iter().partition(|(topic, _)| lossy.contains(topic));
+        self.unsynced.retain(|topic, _| !originals.contains_key(topic));
+        self.unsynced.extend(unsynced);
+        self.warn_of_unsynced();
+        Ok(held)
     }
 
-    async fn change_configs(&self, originals: &PartitionCounts) -> Result<Refusals, Failure> {
+    /// One warning stands for all topics, because a missing right usually concerns all of them.
+    fn warn_of_unsynced(&self) {
+        let key = "settings of copies";
+        let Some(reason) = self.unsynced.values().next() else { return self.warnings.clear(key) };
+        let count = self.unsynced.len();
+        let warning = format!(
+            "copying goes on, but {count} of the copies may have other settings than their originals: {reason}. If \
+             you manage their settings yourself, set sync.topic.configs.enabled=false"
+        );
+        self.warnings.set(key, warning);
+    }
+
+    async fn change_configs(&self, originals: &PartitionCounts) -> Result<SyncOutcome, Failure> {
         let copies = configs(&self.target, self.remote_topics(originals), Side::Target).await?;
         let original_configs =
             configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?;
-        let mut refusals = Refusals::new();
+        let mut outcome = SyncOutcome::default();
         let mut changes = BTreeMap::new();
+        let mut changed = Vec::new();
         for (topic, original) in &original_configs {
             let name = self.selection.policy.remote_topic(topic);
             let Some(copy) = copies.get(&name) else { continue };
             match (original, copy) {
                 (Ok(original), Ok(copy)) => {
                     let topic_changes = self.selection.config_changes(original, copy)?;
+                    if topic_changes.iter().any(|change| loses_records(&change.name, original, copy)) {
+                        outcome.lossy.insert(topic.clone());
+                    }
                     if !topic_changes.is_empty() {
                         changes.insert(Resource { kind: ResourceType::Topic, name }, topic_changes);
+                        changed.push(topic);
                     }
                 }
                 (Err(reason), _) | (_, Err(reason)) => {
-                    refusals.insert(topic.clone(), reason.clone());
+                    outcome.refusals.insert(topic.clone(), reason.clone());
                 }
             }
         }
         if changes.is_empty() {
-            return Ok(refusals);
+            return Ok(outcome);
         }
         let validate_only = false;
         let results = alter_configs(&self.target, changes, validate_only).await;
-        let failed = |fault: &ClientFault| failure("cannot change settings in the target cluster", fault);
-        let results = results.map_err(|fault| failed(&fault))?;
-        for topic in originals.keys() {
+        for topic in changed {
             let name = self.selection.policy.remote_topic(topic);
-            match results.get(&Resource { kind: ResourceType::Topic, name: name.clone() }) {
-                None => {}
-                Some(Ok(())) => {
-                    tracing::info!("changed the settings of the topic {name} in the target cluster")
-                }
-                Some(Err(fault)) if fault.is_retriable() => return Err(failed(fault)),
-                Some(Err(fault)) => {
-                    refusals.insert(topic.clone(), refusal(&format!("change the settings of {name}"), fault));
-                }
+            let resource = Resource { kind: ResourceType::Topic, name: name.clone() };
+            // A target that lacks this request refuses it as a whole.
+            let fault = match &results {
+                Ok(results) => results.get(&resource).and_then(|result| result.as_ref().err()),
+                Err(fault) => Some(fault),
+            };
+            let Some(fault) = fault else {
+                tracing::info!("changed the settings of the topic {name} in the target cluster");
+                continue;
+            };
+            let failed = failure("cannot change settings in the target cluster", fault);
+            // `failure` counts missing rights as transient, but those for one topic must not hold up the others.
+            let is_outage =
+                if results.is_ok() { fault.is_retriable() } else { failed.kind == FailureKind::Transient };
+            if is_outage {
+                return Err(failed);
             }
+            outcome.refusals.insert(topic.clone(), refusal(&format!("change the settings of {name}"), fault));
         }
-        Ok(refusals)
+        Ok(outcome)
     }
 
     /// Adds the ACLs of the originals to their copies. A source cluster without an authorizer has none.
@@ -320,7 +364,17 @@ async fn configs(cluster: &Cluster, names: Vec<String>, side: Side) -> Result<Co
     let described = describe_configs(cluster, &resources).await;
     let failed =
         |fault| failure(format_args!("cannot read settings of topics in the {side} cluster"), &fault);
-    for (Resource { name, .. }, found) in described.map_err(failed)? {
+    let described = match described.map_err(failed) {
+        // A cluster that lacks this request refuses it as a whole.
+        Err(refused) if refused.kind != FailureKind::Transient => {
+            return Ok(resources
+                .iter()
+                .map(|topic| (topic.name.clone(), Err(refused.message.clone())))
+                .collect());
+        }
+        described => described?,
+    };
+    for (Resource { name, .. }, found) in described {
         match found {
             Ok(found) => {
                 configs.insert(name, Ok(found));
