@@ -27,7 +27,6 @@ struct Plan<'a> {
     topics: Topics,
     tasks: &'a Tasks,
     warnings: &'a Warnings,
-    syncs_configs: bool,
     /// If a transform chooses the topics, the records do not depend on the copies.
     is_routed: bool,
     readiness: Readiness,
@@ -52,10 +51,9 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
     let mut acls = Periodic::new(settings, &SYNCS_ACLS, &ACLS_INTERVAL);
     let mut checks = Periodic::every(CHECK_INTERVAL);
     let mut plan = Plan {
-        topics: Topics::new(settings, warnings.clone())?,
+        topics: Topics::new(settings, configs.is_enabled(), warnings.clone())?,
         tasks,
         warnings,
-        syncs_configs: configs.is_enabled(),
         is_routed: is_routed(settings),
         readiness: Readiness::default(),
         waiting: Refusals::new(),
@@ -97,7 +95,7 @@ impl Plan<'_> {
     /// have created them.
     async fn prepare_copies(&mut self) -> Result<(), Failure> {
         let (copies, not_created) = self.topics.create_copies(&self.readiness.originals).await?;
-        if self.syncs_configs {
+        if self.topics.syncs_configs {
             let ready = self.readiness.ready();
             let mut unchecked = copies.clone();
             unchecked.retain(|topic, _| !ready.contains_key(topic));

@@ -38,6 +38,7 @@ pub struct Topics {
     target: Cluster,
     selection: Selection,
     replication_factor: i64,
+    pub syncs_configs: bool,
     /// The topics that are copied although their settings could not be compared or corrected.
     unsynced: Refusals,
     warnings: Warnings,
@@ -46,12 +47,13 @@ pub struct Topics {
 impl Topics {
     /// # Errors
     /// A setting is invalid.
-    pub fn new(settings: &Settings, warnings: Warnings) -> Result<Topics, Failure> {
+    pub fn new(settings: &Settings, syncs_configs: bool, warnings: Warnings) -> Result<Topics, Failure> {
         Ok(Topics {
             source: clients::admin(settings, Side::Source, "replication-source-admin")?,
             target: clients::admin(settings, Side::Target, "replication-target-admin")?,
             selection: Selection::new(settings)?,
             replication_factor: settings.number(&REPLICATION_FACTOR),
+            syncs_configs,
             unsynced: Refusals::new(),
             warnings,
         })
@@ -133,6 +135,15 @@ impl Topics {
                         changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
                     let name = self.selection.policy.remote_topic(&topic);
                     topics.push(new_topic(&name, count, self.replication_factor, values));
+                }
+                // The user manages the settings, so the connector needs no right to read them.
+                Err(reason) if !self.syncs_configs => {
+                    let name = self.selection.policy.remote_topic(&topic);
+                    let warning = format!(
+                        "{name} gets the target's defaults, so check its cleanup.policy and retention: {reason}"
+                    );
+                    self.warnings.set(&format!("settings of the copy {name}"), warning);
+                    topics.push(new_topic(&name, count, self.replication_factor, Default::default()));
                 }
                 Err(reason) => {
                     refusals.insert(topic, reason);
