@@ -72,7 +72,7 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
             }
             warn_of(result);
         }
-        if checks.take_if_due() && (refresh.is_enabled() || !plan.waiting.is_empty()) {
+        if checks.take_if_due() {
             warn_of(plan.prepare_copies().await);
         }
         if configs.take_if_due() {
