@@ -19,7 +19,8 @@ const FIRST_DELAY: Duration = Duration::from_millis(300);
 const SOURCE_REMEDY: &str = "correct the cause and restart the task, which then continues before this record";
 const SINK_REMEDY: &str = "correct the cause and restart the task, which then reads this record again. If the \
                            destination may lack such records, errors.deadletterqueue.topic.name together with \
-                           errors.tolerance=all moves them to a topic";
+                           errors.tolerance=all moves them to a topic. `klamm connector skip` \
+                           drops only this one, for good";
 
 /// Where a record has failed, with Java's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -207,6 +208,16 @@ mod tests {
         assert_eq!(judge("all", Failure::transient("x")), Err(FailureKind::Transient));
         assert_eq!(judge("all", Failure::fatal("x")), Err(FailureKind::Fatal));
         assert_eq!(judge("none", Failure::bad_record("x")), Err(FailureKind::Fatal));
+    }
+
+    #[test]
+    fn a_sink_is_told_how_to_skip_one_record() {
+        let events = tokio::sync::mpsc::unbounded_channel().0;
+        let instance = Instance::new("c", Some(0), Some(ConnectorType::Sink), Target::Started, events);
+        let policy = Policy::new(Arc::new(instance), &Settings::of(&[], &[]).unwrap());
+        let fault = Fault { stage: Stage::PUT, failure: Failure::bad_record("x") };
+        let message = policy.skip_or_fail(&fault, &String::new, &String::new).unwrap_err().message;
+        assert!(message.contains("`klamm connector skip`"), "{message}");
     }
 
     #[test]

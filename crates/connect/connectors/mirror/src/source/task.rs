@@ -36,7 +36,10 @@ const TICK: Duration = Duration::from_secs(1);
 const REFUSAL_MEMORY: Duration = Duration::from_secs(600);
 const RIGHTS_WARNING: &str = "rights";
 const CANNOT_READ: &str = "cannot read the source cluster";
-const HOW_TO_CONTINUE: &str = "the task stops because auto.offset.reset is none; earliest accepts the loss, and copies all that is left";
+const HOW_TO_CONTINUE: &str = "the task stops because auto.offset.reset is none; earliest accepts this and all later \
+                               losses, and copies all that is left. To accept only this one, remove the partition's \
+                               offset with `klamm connector set-offset --offset null`. After a truncation, both \
+                               may repeat records";
 
 /// A task of the source connector.
 pub struct MirrorSource {
