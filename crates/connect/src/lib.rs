@@ -161,3 +161,24 @@ fn print(text: &str) -> Result<(), String> {
         _ => Ok(()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use klamm_connect_api::plugin::Factory;
+
+    use super::*;
+
+    #[test]
+    fn a_nested_field_that_stays_unmasked_is_a_warning_of_the_task() {
+        let plugins = built_in();
+        let class = plugins.get("org.apache.kafka.connect.transforms.MaskField$Value").unwrap();
+        let Factory::Transform(make) = class.factory else { panic!("not a transform") };
+        let mut mask = make(&Settings::of(class.settings, &[("fields", "after.email")]).unwrap()).unwrap();
+        let warnings = Warnings::default();
+        mask.set_warnings(&warnings);
+        let row = Value::Map(vec![("email".into(), "a@example.com".into())]);
+        let event = Value::Map(vec![("after".into(), row)]);
+        mask.apply(&mut Record::new("t", SchemaAndValue::schemaless(event)), None).unwrap();
+        assert!(warnings.all()[0].contains("after.email"));
+    }
+}

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use klamm_connect_api::plugin::Factory;
 use klamm_connect_api::{
     ConvertFault, Converter, Failure, LocalFuture, Origin, Plugins, Predicate, Record, Role, SchemaAndValue,
-    Settings, Transform, Verdict,
+    Settings, Transform, Verdict, Warnings,
 };
 use tokio::time::Instant;
 
@@ -207,11 +207,13 @@ pub struct Stages {
 
 impl Stages {
     /// The configuration must be valid.
-    pub fn new(config: &ConnectorConfig<'_>) -> Result<Stages, Failure> {
+    pub fn new(config: &ConnectorConfig<'_>, warnings: &Warnings) -> Result<Stages, Failure> {
         let make = |role| find_converter(config.plugins, &config.converter(role), role)?.make();
         let mut steps = Vec::new();
         for alias in config.settings.list(&TRANSFORMS) {
-            steps.push(make_step(config, alias)?);
+            let mut step = make_step(config, alias)?;
+            step.transform.set_warnings(warnings);
+            steps.push(step);
         }
         let transforms = Transforms(steps);
         Ok(Stages {

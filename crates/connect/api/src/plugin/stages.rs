@@ -5,6 +5,7 @@ use std::future::ready;
 use bytes::Bytes;
 
 use super::context::LocalFuture;
+use super::warnings::Warnings;
 use crate::data::SchemaAndValue;
 use crate::failure::Failure;
 use crate::record::{Origin, Record};
@@ -66,6 +67,9 @@ pub trait Transform {
     /// # Errors
     /// Mostly a bad record. The record is not used afterwards.
     fn apply(&mut self, record: &mut Record, origin: Option<&Origin>) -> Result<Verdict, Failure>;
+
+    /// Called before the first record. A transform keeps a clone to warn in the log and the status of its task.
+    fn set_warnings(&mut self, _warnings: &Warnings) {}
 }
 
 /// Selects the records that a transform applies to.

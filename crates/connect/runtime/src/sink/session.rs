@@ -82,7 +82,7 @@ async fn run_session(
 ) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
-        let stages = Stages::new(config)?;
+        let stages = Stages::new(config, &instance.warnings())?;
         let host = Rc::new(SinkHost::open(config, instance, id, stopped).await?);
         // An abandoned task still leaves its group. Otherwise its successors would get its partitions only
         // after the consumer's session has timed out.

@@ -76,7 +76,7 @@ async fn run_session(
 ) -> Result<(), Failure> {
     let instance = &setup.instance;
     let opening = async {
-        let stages = Stages::new(config)?;
+        let stages = Stages::new(config, &instance.warnings())?;
         let sender = Sender::new(setup, config, id)?;
         let output = Output::prepare(kept, config, id, hooks).await?;
         let worker_store = setup.environment.offsets.clone();

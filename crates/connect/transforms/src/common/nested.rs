@@ -9,6 +9,7 @@ use std::mem::take;
 
 use klamm_connect_api::{
     Failure, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Struct, Type, Value,
+    Warnings,
 };
 use klamm_java::java_trim;
 
@@ -82,7 +83,7 @@ pub fn make(settings: &Settings, part: Part, naming: &[(Setting, Names)], make_l
         let entries = naming.iter().flat_map(|(setting, names)| names.entries(settings.text(setting)));
         dotted_names.extend(entries.filter(|(name, _)| name.contains('.')).map(|(name, _)| name.to_owned()));
     }
-    Ok(part.changed_by(Box::new(Levels { changes, dotted_names })))
+    Ok(part.changed_by(Box::new(Levels { changes, dotted_names, warnings: Warnings::default() })))
 }
 
 /// For each path of a parent, and each name of a setting, the entries that name fields of that parent.
@@ -115,16 +116,22 @@ struct Levels {
     changes: Vec<Box<dyn FieldChange>>,
     /// The plain names that may be meant as paths. Each is removed after its warning.
     dotted_names: Vec<String>,
+    warnings: Warnings,
 }
 
 impl Change for Levels {
+    fn set_warnings(&mut self, warnings: &Warnings) {
+        self.warnings = warnings.clone();
+    }
+
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure> {
         self.dotted_names.retain(|name| {
             let is_nested = name.split('.').try_fold(&data.value, Value::get).is_some();
             if is_nested {
-                tracing::warn!(
+                let warning = format!(
                     "a transform names {name}, but does not reach this nested field; set its field.syntax.version=V2"
                 );
+                self.warnings.set(&format!("nested field {name}"), warning);
             }
             !is_nested
         });

@@ -3,7 +3,7 @@
 //! In a sink it stays null. In a source it gets the default as in Java, because consumers already read these
 //! bytes.
 
-use klamm_connect_api::{Failure, Origin, Record, Settings, Transform, Verdict};
+use klamm_connect_api::{Failure, Origin, Record, Settings, Transform, Verdict, Warnings};
 
 use super::part::Made;
 use super::settings::with_value;
@@ -25,6 +25,11 @@ pub fn kept_in_sinks(settings: &Settings, make: &dyn Fn(&Settings) -> Made) -> M
 }
 
 impl Transform for SourceOrSink {
+    fn set_warnings(&mut self, warnings: &Warnings) {
+        self.in_source.set_warnings(warnings);
+        self.in_sink.set_warnings(warnings);
+    }
+
     fn apply(&mut self, record: &mut Record, origin: Option<&Origin>) -> Result<Verdict, Failure> {
         let transform = if origin.is_some() { &mut self.in_sink } else { &mut self.in_source };
         transform.apply(record, origin)

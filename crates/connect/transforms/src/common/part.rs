@@ -1,6 +1,6 @@
 //! The part of a record that a class with the suffix `$Key` or `$Value` works on.
 
-use klamm_connect_api::{Failure, Origin, Record, SchemaAndValue, Transform, Verdict};
+use klamm_connect_api::{Failure, Origin, Record, SchemaAndValue, Transform, Verdict, Warnings};
 
 /// A new transform, or why its settings do not fit together.
 pub type Made = Result<Box<dyn Transform>, Failure>;
@@ -18,6 +18,9 @@ pub trait Change {
     /// # Errors
     /// A bad record.
     fn change(&mut self, data: &mut SchemaAndValue) -> Result<(), Failure>;
+
+    /// See [`Transform::set_warnings`].
+    fn set_warnings(&mut self, _warnings: &Warnings) {}
 }
 
 impl Part {
@@ -40,6 +43,10 @@ struct PartTransform {
 }
 
 impl Transform for PartTransform {
+    fn set_warnings(&mut self, warnings: &Warnings) {
+        self.change.set_warnings(warnings);
+    }
+
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
         self.change.change(self.part.of(record))?;
         Ok(Verdict::Keep)

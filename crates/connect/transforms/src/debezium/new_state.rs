@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{
     Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Struct,
-    Transform, Type, Value, Verdict,
+    Transform, Type, Value, Verdict, Warnings,
 };
 
 use super::dropped_fields::{self, DroppedFields};
@@ -79,6 +79,7 @@ struct ExtractNewRecordState {
     delete_operation: SchemaAndValue,
     /// The schema of a row with the added fields, by the schema of the envelope and then by that of the row.
     schemas: SchemaCache<SchemaCache<Schema>>,
+    warnings: Warnings,
 }
 
 /// Returns what a delete becomes, and whether tombstones are kept.
@@ -120,10 +121,15 @@ pub fn make(settings: &Settings) -> Made {
         dropped: DroppedFields::new(settings),
         delete_operation: SchemaAndValue::new(&Schema::required(Type::String), "d"),
         schemas: SchemaCache::default(),
+        warnings: Warnings::default(),
     }))
 }
 
 impl Transform for ExtractNewRecordState {
+    fn set_warnings(&mut self, warnings: &Warnings) {
+        self.warnings = warnings.clone();
+    }
+
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
         if record.value.value.is_null() {
             for name in self.headers.names_of_operation() {
@@ -143,12 +149,13 @@ impl Transform for ExtractNewRecordState {
         // A truncation has no row.
         if event.values()[row].is_null() {
             if event.get(OPERATION).and_then(Value::as_str) == Some("t") {
-                tracing::warn!(
+                let warning = format!(
                     "ExtractNewRecordState drops a TRUNCATE in {}, so a copy keeps its rows; \
                      io.debezium.connector.jdbc.JdbcSinkConnector applies it with truncate.enabled=true \
                      and without this transform",
                     record.topic
                 );
+                self.warnings.set(&format!("dropped TRUNCATE in {}", record.topic), warning);
             }
             return Ok(Verdict::Drop);
         }

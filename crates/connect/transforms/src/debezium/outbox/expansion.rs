@@ -5,7 +5,7 @@ use std::mem::take;
 use std::sync::Arc;
 
 use klamm_connect_api::data::Cache;
-use klamm_connect_api::{Failure, Field, Schema, SchemaBuilder, Settings, Struct, Type, Value};
+use klamm_connect_api::{Failure, Field, Schema, SchemaBuilder, Settings, Struct, Type, Value, Warnings};
 use klamm_connect_converters::json::read_in_order;
 
 use super::settings::{EMPTY_ARRAYS, NAMING, NULLS, PAYLOAD};
@@ -25,8 +25,9 @@ pub struct Expansion {
 struct Rules {
     omits_nulls: bool,
     omits_empty_arrays: bool,
-    /// Whether the next omitted member is logged. It is not if the user has chosen both settings.
+    /// Whether the next omitted member causes a warning. It does not if the user has chosen both settings.
     warns: Cell<bool>,
+    warnings: Warnings,
     adjust_name: fn(&str) -> String,
 }
 
@@ -42,9 +43,14 @@ impl Expansion {
             omits_nulls: settings.is(&NULLS, "ignore"),
             omits_empty_arrays: settings.is(&EMPTY_ARRAYS, "ignore"),
             warns: Cell::new(!settings.is_set(&NULLS) || !settings.is_set(&EMPTY_ARRAYS)),
+            warnings: Warnings::default(),
             adjust_name,
         };
         Expansion { name: settings.text(&PAYLOAD).to_owned(), rules, schemas: Cache::default(), failures: 0 }
+    }
+
+    pub fn set_warnings(&mut self, warnings: &Warnings) {
+        self.rules.warnings = warnings.clone();
     }
 
     /// Returns `None` if the payload must stay as it is.
@@ -61,6 +67,8 @@ impl Expansion {
                     "EventRouter writes a payload unexpanded ({} so far): {failure}",
                     self.failures
                 );
+                let warning = "EventRouter writes payloads unexpanded; the log has the cause";
+                self.rules.warnings.set("outbox payloads", warning);
             }
         }
         result.ok()
@@ -110,11 +118,11 @@ impl Rules {
                 let schema = self.schema(shape, &format!("{path}.{name}"))?;
                 fields.push(Field::new(name, schema));
             } else if self.warns.take() {
-                tracing::warn!(
+                let warning = format!(
                     "EventRouter leaves out nulls or empty arrays; {}=optional_bytes and {}=optional_string keep them",
-                    NULLS.name,
-                    EMPTY_ARRAYS.name
+                    NULLS.name, EMPTY_ARRAYS.name
                 );
+                self.warnings.set("outbox members", warning);
             }
         }
         Ok(SchemaBuilder::new(structs::type_of(fields)?).optional().named(path).build())

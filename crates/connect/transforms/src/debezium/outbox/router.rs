@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_connect_api::data::Cache;
 use klamm_connect_api::{
     Failure, Field, Header, Origin, Record, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Settings,
-    Struct, Transform, Value, Verdict,
+    Struct, Transform, Value, Verdict, Warnings,
 };
 use klamm_java::java_trim;
 
@@ -25,6 +25,7 @@ struct EventRouter {
     /// The setting `table.op.invalid.behavior`, in lower case.
     on_update: String,
     dropped_updates: u64,
+    warnings: Warnings,
     replacement: Replacement,
     /// The topic for each text of the routing column, or `None` if that text is the topic.
     topics: TopicCache<Option<Arc<str>>>,
@@ -49,6 +50,7 @@ pub fn make(settings: &Settings) -> Made {
         is_empty_a_tombstone: settings.flag(&EMPTY_IS_TOMBSTONE),
         on_update: text_or_older(settings, &ON_UPDATE, &OLD_ON_UPDATE).to_ascii_lowercase(),
         dropped_updates: 0,
+        warnings: Warnings::default(),
         replacement: Replacement::new(settings.text(&REGEX), settings.text(&REPLACEMENT))?,
         topics: TopicCache::default(),
         expansion: settings.flag(&EXPANDS).then(|| Expansion::new(settings)),
@@ -58,6 +60,13 @@ pub fn make(settings: &Settings) -> Made {
 }
 
 impl Transform for EventRouter {
+    fn set_warnings(&mut self, warnings: &Warnings) {
+        self.warnings = warnings.clone();
+        if let Some(expansion) = &mut self.expansion {
+            expansion.set_warnings(warnings);
+        }
+    }
+
     fn apply(&mut self, record: &mut Record, _: Option<&Origin>) -> Result<Verdict, Failure> {
         if record.value.value.is_null() {
             return Ok(Verdict::Drop);
@@ -93,6 +102,9 @@ impl EventRouter {
             _ if !count.is_power_of_two() => {}
             "error" => tracing::error!("EventRouter drops an update in {topic} ({count} so far)"),
             _ => tracing::warn!("EventRouter drops an update in {topic} ({count} so far)"),
+        }
+        if count == 1 {
+            self.warnings.set("outbox updates", "EventRouter drops updates; insert a row for each message");
         }
         Ok(Verdict::Drop)
     }
