@@ -46,7 +46,7 @@ pub trait Connector: Sized + 'static {
     }
 
     /// Does what a user has asked for, and returns the result. It runs on a thread of its own on any worker, while
-    /// the tasks run. It has no time limit, and is dropped when nobody waits for its result any more.
+    /// the tasks run. It has no time limit, and is dropped when no client waits for its result any more.
     async fn act(
         action: &Action,
         _settings: &Settings,

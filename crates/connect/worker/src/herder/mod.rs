@@ -6,8 +6,9 @@
 //! - `joining`, `session`: the requests to the group's coordinator
 //! - `planner`: stores the tasks that connectors want; `fencing`: exactly-once sources; `leading`: the leader's other duties
 //! - `requests`: the changes that users ask for
-//! - `actions`: long requests to connectors
+//! - `actions`, `action_runs`: long requests to connectors
 
+mod action_runs;
 mod actions;
 mod fencing;
 mod joining;

@@ -14,7 +14,7 @@ use klamm_transport::TlsConnector;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::actions::Actions;
+use super::action_runs::Actions;
 use super::roster::Roster;
 use crate::changes::Changes;
 use crate::configs::{ConfigRecord, ConfigState, ConfigStore};

@@ -227,7 +227,7 @@ impl Ledger {
         }
         if self.is_known_encoded && self.known_text.is_none() {
             warnings.push(format!(
-                "The offset cannot list so many tables, so those that are added or altered while the task is \
+                "The offset cannot list all tables, so those that are added or altered while the task is \
                  stopped are not noticed. Copy them with `klamm connector snapshot {connector} TABLE`"
             ));
         }

@@ -160,7 +160,7 @@ impl<'a> Comparison<'a> {
     async fn scan(&mut self, sessions: &mut Sessions) -> Result<(), Failure> {
         let Some(plan) = &self.plan else { return self.pair(sessions).await };
         if self.tally.different >= DIFFERENT_MAX {
-            return Err(Failure::fatal("so many rows differ that the rest was not compared"));
+            return Err(Failure::fatal("too many rows differ, so the rest was not compared"));
         }
         let limit = chunk_size(plan);
         let mut keys = if self.phase == Phase::Source {
