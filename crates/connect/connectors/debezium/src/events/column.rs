@@ -87,11 +87,11 @@ impl Column {
         let path = relation.path(index);
         let field_type = FieldType::new(&table, source, place, description, options)?;
         options.hazards.set(Hazard::LeftOut, &path, field_type.is_none());
-        let Some(FieldType { codec, mask, declared }) = field_type else { return Ok(None) };
-        let missing = if codec.schema.is_optional {
-            Value::Null
-        } else {
+        let Some(FieldType { codec, mask, declared, is_required }) = field_type else { return Ok(None) };
+        let missing = if is_required {
             codec.schema.default.clone().unwrap_or_else(|| zero_of(&codec))
+        } else {
+            Value::Null
         };
         let column = Column {
             index,

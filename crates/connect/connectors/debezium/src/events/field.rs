@@ -18,6 +18,8 @@ pub struct FieldType {
     pub codec: Codec,
     pub mask: Option<Mask>,
     pub declared: Declared,
+    /// The schemas of geometric types are optional even then.
+    pub is_required: bool,
 }
 
 impl FieldType {
@@ -54,8 +56,9 @@ impl FieldType {
         }
 
         let ignores_catalog = options.settings.flag(&OPTIONAL_COLUMNS);
-        let is_required = in_catalog.map_or(column.is_identity, |known| known.is_required);
-        if !is_required || (ignores_catalog && is_in_row) {
+        let is_not_null = in_catalog.map_or(column.is_identity, |known| known.is_required);
+        let is_required = is_not_null && !(ignores_catalog && is_in_row);
+        if !is_required {
             schema.is_optional = true;
         }
         // Reading the default needs a codec, so the schema is built first without the default.
@@ -68,7 +71,7 @@ impl FieldType {
         {
             codec.schema = schema.with_default(default).build();
         }
-        Ok(Some(FieldType { codec, mask, declared }))
+        Ok(Some(FieldType { codec, mask, declared, is_required }))
     }
 }
 

@@ -43,7 +43,11 @@ impl Table {
     ) -> Result<Table, Failure> {
         let id = format!("{}.{}", relation.schema, relation.name);
         let topic = options.table_topic(&relation.schema, &relation.name);
-        let named = |suffix| options.schema_names.of_schema(&format!("{topic}.{suffix}"));
+        let mut namespace = options.schema_names.of_schema(&topic);
+        if options.output.refuses_schema(&namespace) {
+            namespace = options.schema_names.of_each_part(&topic);
+        }
+        let named = |suffix| format!("{namespace}.{suffix}");
         let mut columns = Vec::new();
         for (index, column) in relation.columns.iter().enumerate() {
             if options.columns.allows(&format!("{id}.{}", column.name))? {

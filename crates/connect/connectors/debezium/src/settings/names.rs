@@ -25,6 +25,11 @@ impl Adjustment {
         self.apply(name, Dots::Allowed)
     }
 
+    /// Also adjusts a digit after a dot, which Debezium leaves and Avro refuses.
+    pub fn of_each_part(self, name: &str) -> String {
+        Vec::from_iter(name.split('.').map(|part| self.of_field(part))).join(".")
+    }
+
     pub fn of_field(self, name: &str) -> String {
         self.apply(name, Dots::Replaced)
     }

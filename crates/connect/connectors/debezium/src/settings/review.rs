@@ -43,7 +43,7 @@ pub fn warnings(settings: &Settings) -> Vec<Problem> {
 
 /// A problem if Avro would refuse the schemas of all tables. `properties` are those of the context.
 pub fn invalid_avro_names(options: &Options, properties: &Properties) -> Option<Problem> {
-    let namespace = options.schema_names.of_schema(&options.table_topic("schema", "table"));
+    let namespace = options.schema_names.of_each_part(&options.table_topic("schema", "table"));
     let message = format!(
         "Avro does not allow names of schemas such as {namespace}. Set schema.name.adjustment.mode=avro, \
          which leaves the names of the topics as they are"
