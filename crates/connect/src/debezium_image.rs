@@ -35,12 +35,13 @@ const OTHERS: [Row; 10] = [
 ];
 
 /// Whether the variables were written for that image. Their names are so common that they must not affect a
-/// worker that is configured by `CONNECT_*` alone.
-pub fn is_used(variables: &Variables) -> bool {
-    let lacks_prefix = |name: &str| {
-        given(variables, name).is_some() && given(variables, &format!("CONNECT_{name}")).is_none()
-    };
-    lacks_prefix("CONFIG_STORAGE_TOPIC") || lacks_prefix("BOOTSTRAP_SERVERS")
+/// worker that is configured by `CONNECT_*` and `--override`, whose settings are `own`.
+pub fn is_used(variables: &Variables, own: &Properties) -> bool {
+    let adds_servers =
+        given(variables, "BOOTSTRAP_SERVERS").is_some() && given(own, "bootstrap.servers").is_none();
+    let lacks_topic = given(own, "config.storage.topic").is_none();
+    // The image's worker does not start without this variable.
+    given(variables, "CONFIG_STORAGE_TOPIC").is_some() && (lacks_topic || adds_servers)
 }
 
 /// Adds the settings of the image to those of `CONNECT_*`.

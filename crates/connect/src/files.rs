@@ -21,7 +21,9 @@ pub fn worker(
         Some(file) => properties(file)?,
         None => service_properties(variables, "CONNECT_"),
     };
-    if file.is_none() && debezium_image::is_used(variables) {
+    let mut own = merged.clone();
+    own.extend(overrides.pairs.iter().cloned());
+    if file.is_none() && debezium_image::is_used(variables, &own) {
         debezium_image::apply(variables, &mut merged)?;
     }
     merged.extend(overrides.pairs.iter().cloned());
@@ -94,7 +96,10 @@ mod tests {
         let read = |text: &str| {
             worker(None, &Overrides { pairs: vec![] }, &parse_properties(text.as_bytes()).unwrap())
         };
-        let found = read("BOOTSTRAP_SERVERS=a:1\nCONNECT_OFFSET_STORAGE_REPLICATION_FACTOR=3").unwrap();
+        let found = read(
+            "BOOTSTRAP_SERVERS=a:1\nCONFIG_STORAGE_TOPIC=c\nCONNECT_OFFSET_STORAGE_REPLICATION_FACTOR=3",
+        )
+        .unwrap();
         let names = [
             "bootstrap.servers",
             "group.id",
@@ -107,6 +112,16 @@ mod tests {
             read("CONNECT_BOOTSTRAP_SERVERS=a:1\nBOOTSTRAP_SERVERS=b:1\nGROUP_ID=100").unwrap().len(),
             1
         );
+    }
+
+    #[test]
+    fn stray_variables_do_not_select_debeziums_image() {
+        let overrides = Overrides { pairs: vec![("bootstrap.servers".to_owned(), "a:1".to_owned())] };
+        for stray in ["BOOTSTRAP_SERVERS=b:1", "BOOTSTRAP_SERVERS=b:1\nCONFIG_STORAGE_TOPIC=d"] {
+            let text = format!("CONNECT_GROUP_ID=g\nCONNECT_CONFIG_STORAGE_TOPIC=c\n{stray}");
+            let variables = parse_properties(text.as_bytes()).unwrap();
+            assert_eq!(worker(None, &overrides, &variables).unwrap().len(), 3);
+        }
     }
 
     #[test]

@@ -109,6 +109,10 @@ def with_sorted_choices(_: Request, response: Response) -> Any:
     return json.loads(choices.sub(lambda found: ", ".join(sorted(found[0].lower().split(", "))), json.dumps(response.body)))
 
 
+def without_plugin_advice(_: Request, response: Response) -> Any:
+    return json.loads(json.dumps(response.body).replace(" Klamm cannot load Java plug-ins.", ""))
+
+
 def with_trimmed_values(_: Request, response: Response) -> Any:
     text = json.dumps(response.body)
     return json.loads(re.sub(" +", " ", text) if "Invalid value" in text else text)
@@ -159,6 +163,7 @@ VIEWS: dict[str, View] = {
     "also reports failed connectors": without_failures,
     "descriptions of settings": without_descriptions,
     "Klamm's classes": common_classes,
+    "cannot load Java plug-ins": without_plugin_advice,
     "Klamm's loggers": common_loggers,
     "does not quote the configuration": lambda _, response: reworded(response, "(?s)(?<=^Connector config ){.*} ", ""),
     "the choices of a setting": with_sorted_choices,

@@ -163,7 +163,9 @@ fn remarks(config: &WorkerConfig, dedicated: &[NewConnector]) -> Vec<String> {
         let has_shared_prefix = name.starts_with("tasks.") || name.starts_with("replication.policy.");
         let is_for_connectors =
             has_shared_prefix && dedicated.iter().any(|connector| connector.config.contains_key(name));
-        if !is_for_connectors {
+        // The worker of a cluster named `source` or `target` gets the connectors' alias without that prefix.
+        let is_alias = name == "cluster.alias" && !dedicated.is_empty();
+        if !is_for_connectors && !is_alias {
             messages.push(remark.message);
         }
     }
@@ -318,9 +320,10 @@ mod tests {
             ("bootstrap.servers", "127.0.0.1:1"),
             ("offset.storage.file.filename", "unused"),
             ("tasks.max", "2"),
+            ("cluster.alias", ""),
         ]);
         let config = WorkerConfig::new(&file, runtime::Mode::Standalone, Vec::new()).unwrap();
         let connector = NewConnector::from_json(br#"{"name": "c", "tasks.max": 2}"#).unwrap();
-        assert_eq!((remarks(&config, &[]).len(), remarks(&config, &[connector]).len()), (1, 0));
+        assert_eq!((remarks(&config, &[]).len(), remarks(&config, &[connector]).len()), (2, 0));
     }
 }

@@ -76,6 +76,11 @@ impl Decimal {
         self.scale
     }
 
+    /// Whether it has the scale 0 and exceeds 64 bits. JSON without a schema has no other decimals.
+    pub fn is_big_integer(&self) -> bool {
+        self.scale == 0 && self.to_string().parse::<i64>().is_err()
+    }
+
     /// Number of digits of the unscaled number.
     pub fn precision(&self) -> usize {
         self.digits.len()

@@ -92,7 +92,7 @@ pub const NULLS: Setting = Setting::string("behavior.on.null.values")
     .default("fail")
     .supports(&["fail", "ignore"])
     .doc("Whether a record without a value is a bad record, or is left out.");
-const REPORTS_NULLS: Setting = Setting::boolean("report.null.values.to.dlq", true).doc(
+const REPORTS_NULLS: Setting = Setting::boolean("report.null.values.to.dlq", false).doc(
     "Whether ignored tombstones go to the dead letter queue, if there is one and errors.tolerance is all.",
 );
 

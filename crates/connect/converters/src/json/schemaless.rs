@@ -1,5 +1,5 @@
-//! Values from JSON without a schema. Integers have 64 bits, other numbers are `FLOAT64`, and objects are
-//! maps.
+//! Values from JSON without a schema. Integers are `INT64`, or decimals if they are larger. Other numbers are
+//! `FLOAT64`, and objects are maps.
 
 use klamm_connect_api::data::in_hash_order;
 use klamm_connect_api::{Failure, Value};
@@ -19,7 +19,7 @@ pub(super) fn schemaless(node: Node<'_>) -> Read {
 /// Reads the JSON value at the beginning of a text. Maps have the order of the text.
 ///
 /// # Errors
-/// A bad record if the text is not JSON, or has a number beyond 64 bits.
+/// A bad record if the text is not JSON, or has a float beyond 64 bits.
 pub fn read_in_order(text: &str) -> Result<Value, Failure> {
     let bytes = text.as_bytes();
     let mut tokens = Tokens::default();
@@ -62,7 +62,10 @@ fn ordered_object(node: Node<'_>) -> Read {
 fn scalar(node: Node<'_>) -> Read {
     match node.kind() {
         Kind::True | Kind::False => Ok(Value::Boolean(node.kind() == Kind::True)),
-        Kind::Integer => integer(node).map(Value::Int64),
+        Kind::Integer => match integer(node) {
+            Ok(number) => Ok(Value::Int64(number)),
+            Err(failure) => node.decimal().map(Value::Decimal).ok_or(failure),
+        },
         Kind::Fraction => float(node).map(Value::Float64),
         _ => Ok(string(node)),
     }

@@ -13,8 +13,8 @@ use crate::logical::{self, mismatch};
 /// `null`.
 ///
 /// # Errors
-/// A bad record if the value does not fit its schema, or is a struct, decimal or time without one. A part of
-/// it may have been appended.
+/// A bad record if the value does not fit its schema, or is a struct, decimal or time without one, except for
+/// an integer beyond 64 bits. A part of it may have been appended.
 pub fn write_value(out: &mut Vec<u8>, data: &SchemaAndValue, options: &Options) -> Result<(), Failure> {
     Writer { out, options: *options, depth: 0 }.value(data.schema.as_ref(), &data.value)
 }
@@ -95,6 +95,9 @@ impl Writer<'_> {
             // JSON has no numbers for NaN and the infinities.
             Value::Float32(_) | Value::Float64(_) => write_string(self.out, &value.to_string()),
             Value::String(text) => write_string(self.out, text),
+            Value::Decimal(number) if number.is_big_integer() => {
+                self.out.extend_from_slice(number.to_string().as_bytes())
+            }
             Value::Bytes(bytes) => write_base64(self.out, bytes),
             _ => return Err(Failure::bad_record(format!("a {} needs a schema", value.type_name()))),
         }

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use klamm_connect_api::{Bytes, Converter, SchemaAndValue, Value};
 use serde_json::Value as Json;
 
-use super::intended::allows_json;
+use super::intended::{allows_json, writes_big_integer};
 use super::notation::{accepted, bytes, compare, data, replay};
 use super::{bad_record, converter, encode};
 use crate::charset::utf8;
@@ -50,7 +50,9 @@ fn check(converter: &mut dyn Converter, case: &Json) -> Result<(), String> {
     };
     let shown = |bytes: Option<Vec<u8>>| bytes.map(Bytes::from);
     for _ in 0..2 {
-        if let Some(written) = case.get("data") {
+        if let Some(written) = case.get("data")
+            && !writes_big_integer(case, &data(written))
+        {
             compare(
                 &encode(converter, &data(written)).map(shown),
                 accepted(&case["bytes"]).map(bytes).map(shown),

@@ -168,5 +168,12 @@ fn a_scalar_is_read_unchanged_or_refused() {
         let found = decode(json, text).ok().map(|data| data.value.to_string());
         assert_eq!(found.as_deref(), expected, "{kind} {payload}");
     }
-    assert!(decode(&mut *converter("JsonConverter", SCHEMALESS), "[9223372036854775808]").is_err());
+}
+
+#[test]
+fn an_integer_beyond_64_bits_keeps_its_digits_without_a_schema() {
+    let json = &mut *converter("JsonConverter", SCHEMALESS);
+    let text = "[9223372036854775808,-9223372036854775809]";
+    let data = decode(json, text).unwrap();
+    assert_eq!(encode(json, &data).unwrap().unwrap(), text.as_bytes());
 }

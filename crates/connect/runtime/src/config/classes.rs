@@ -81,7 +81,10 @@ pub(crate) fn find_connector(
 /// Java's message for a converter, a transform or a predicate that is not among `classes`, with the closest of these.
 pub(crate) fn not_found(classes: &[String], name: &str) -> String {
     let question = meant_class(classes, name).map(|meant| format!(" Did you mean {meant}?"));
-    format!("Class {name} could not be found.{}", question.unwrap_or_default())
+    format!(
+        "Class {name} could not be found. Klamm cannot load Java plug-ins.{}",
+        question.unwrap_or_default()
+    )
 }
 
 /// The names of the classes of one kind.

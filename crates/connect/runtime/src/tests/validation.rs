@@ -144,6 +144,22 @@ fn an_unknown_class_is_answered_with_the_closest_one_of_its_kind() {
         ("transforms=a\ntransforms.a.type=RegexpRouter", "org.apache.kafka.connect.transforms.RegexRouter"),
     ] {
         let message = validation("", lines).problems().remove(0).message;
-        assert!(message.ends_with(&format!("could not be found. Did you mean {meant}?")), "{message}");
+        assert!(message.ends_with(&format!("cannot load Java plug-ins. Did you mean {meant}?")), "{message}");
+    }
+}
+
+#[test]
+fn a_remark_names_the_setting_that_has_the_intended_effect() {
+    for (lines, meant) in [
+        ("producer.acks=1", "producer.override.acks"),
+        (
+            "connector.class=Collect\ntopics=t\nconsumer.fetch.min.bytes=1",
+            "consumer.override.fetch.min.bytes",
+        ),
+        ("topic.creation.enabled=true", "topic.creation.default.partitions"),
+    ] {
+        let found = validation("", lines);
+        assert!(found.refusal().is_none() && found.misspellings.is_empty(), "{lines}");
+        assert!(found.remarks[0].message.contains(meant), "{:?}", found.remarks);
     }
 }

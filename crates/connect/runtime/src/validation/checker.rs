@@ -5,6 +5,7 @@ use klamm_connect_api::{Problem, Properties, Setting};
 
 use super::definitions::{common, listed};
 use super::report::{Definition, Row, Validation};
+use crate::config::classes::ConnectorType;
 use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS, TOPICS, TOPICS_REGEX};
 use crate::config::connector::{ConnectorConfig, Placeholders, is_password};
 use crate::config::providers::PROVIDERS;
@@ -73,6 +74,9 @@ impl<'a> Checker<'a> {
                     "{name} is not a known setting; {question} Correct it, or put _ before it if it is meant to have no effect."
                 );
                 self.report.misspellings.push(Problem { name, message });
+            } else if is_unknown && let Some(meant) = as_override(&remark.name, self.config.kind()) {
+                // It is no error, because such configurations run in Java.
+                remark.message += &format!("; did you mean {meant}?");
             }
             self.report.remarks.push(remark);
         }
@@ -148,6 +152,13 @@ impl<'a> Checker<'a> {
 /// Whether the name of a property begins with one of these aliases and a dot.
 pub(super) fn is_below_alias(name: &str, aliases: &[&str]) -> bool {
     aliases.iter().any(|alias| name.strip_prefix(*alias).is_some_and(|rest| rest.starts_with('.')))
+}
+
+/// The name that a worker's setting of a client has in a connector, if its tasks have that client.
+fn as_override(name: &str, kind: ConnectorType) -> Option<String> {
+    let (client, setting) = name.split_once('.')?;
+    let is_used = client == "producer" || (client == "consumer" && matches!(kind, ConnectorType::Sink));
+    is_used.then(|| format!("{client}.override.{setting}"))
 }
 
 fn remove_secrets(config: &ConnectorConfig<'_>, row: &mut Row) {

@@ -83,7 +83,11 @@ fn remark_unlisted_groups(checker: &mut Checker<'_>) {
     for name in
         settings.with_prefix(prefix).keys().filter(|name| !matches!(name.as_str(), "groups" | "enable"))
     {
-        if !is_below_alias(name, &groups) {
+        if !name.contains('.') {
+            let reason = "it is not a known setting; a connector creates its topics if it has \
+                          topic.creation.default.partitions and .replication.factor";
+            checker.remark(&format!("{prefix}{name}"), reason);
+        } else if !is_below_alias(name, &groups) {
             checker.remark(&format!("{prefix}{name}"), "its group is not listed in topic.creation.groups");
         }
     }

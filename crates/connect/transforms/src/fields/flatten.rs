@@ -75,13 +75,16 @@ impl Names {
     ) -> Result<(), Failure> {
         for (key, value) in entries {
             let name = self.joined(prefix, maps::name_of(key)?);
+            let is_big_integer = matches!(&value, Value::Decimal(number) if number.is_big_integer());
             match value {
                 Value::Map(nested) => self.add_entries(nested, &name, flat)?,
                 Value::Struct(_)
                 | Value::Decimal(_)
                 | Value::Date(_)
                 | Value::Time(_)
-                | Value::Timestamp(_) => {
+                | Value::Timestamp(_)
+                    if !is_big_integer =>
+                {
                     return Err(unsupported(value.type_name(), "without", &name));
                 }
                 _ => {

@@ -132,6 +132,10 @@ impl Conversion {
         if old.is_optional { self.optional_target.clone() } else { self.required_target.clone() }
     }
 
+    fn is_target_unix(&self) -> bool {
+        self.required_target.kind == Type::Int64 && self.required_target.logical().is_none()
+    }
+
     fn plan(&self, old: &Schema) -> Result<Plan, Failure> {
         let mut fields = structs::fields_of(old, PURPOSE)?.to_vec();
         let position = old.index_of(&self.field);
@@ -177,6 +181,8 @@ impl Conversion {
             (Value::Int32(number), Some(unit)) => {
                 unit.number_to_millis((*number).into()).ok_or_else(too_large)?
             }
+            // As in Java, the number keeps its unit, which the consumers of existing topics rely on.
+            (Value::Int64(_), _) if self.precision.is_none() && self.is_target_unix() => return Ok(()),
             (Value::Int64(number), _) => {
                 let unit = self.precision.or(own_unit).unwrap_or(Unit::Milliseconds);
                 unit.number_to_millis(*number).ok_or_else(too_large)?

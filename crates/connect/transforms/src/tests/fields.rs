@@ -59,12 +59,14 @@ fn paths_reach_the_fields_of_nested_structs_and_maps() {
 
 #[test]
 fn the_usual_forms_of_times_are_read() {
+    let to_text = "TimestampConverter$Value target.type=string format=ss.SSS";
+    assert_eq!(changed(to_text, "INT64,nio.debezium.time.MicroTimestamp l5000"), "STRING s00.005");
     let micros = " format=yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'";
     for (settings, value, expected) in [
         ("", "- s1970-01-02", "- l86400000"),
         ("", "- s1970-01-01%2001:00:01.5+01", "- l1500"),
         ("", "- s01-02-03", "refused"),
-        ("", "INT64,nio.debezium.time.MicroTimestamp l5000", "INT64 l5"),
+        ("", "INT64,nio.debezium.time.MicroTimestamp l5001", "INT64 l5001"),
         ("", "INT32,nio.debezium.time.Date i1", "INT64 l86400000"),
         (micros, "- s1970-01-01T00:00:01.123456Z", "- l1123"),
         (micros, "- s1970-01-01T00:00:01Z", "- l1000"),
@@ -99,4 +101,10 @@ fn a_cast_keeps_the_size_of_a_number_and_the_date_of_a_time() {
         let found = changed(&format!("Cast$Value spec=a:{target}"), &format!("STRUCT a {field}"));
         assert!(found.ends_with(expected), "{field}: {found}");
     }
+}
+
+#[test]
+fn an_integer_beyond_64_bits_is_flattened_without_a_schema() {
+    let flat = changed("Flatten$Value", "- { sp { sa m9223372036854775808 } }");
+    assert_eq!(flat, "- { sp.a m9223372036854775808 }");
 }

@@ -1,6 +1,6 @@
 //! The results that differ from Java's on purpose. Each needs its class, and its cause in the case.
 
-use klamm_connect_api::Failure;
+use klamm_connect_api::{Decimal, Failure};
 use klamm_java::time::DAY_MS;
 
 use super::read::{Words, text};
@@ -28,6 +28,7 @@ impl Difference<'_> {
             "TimestampConverter" => {
                 self.is_out_of_range() || self.reads_iso() || self.has_misleading_format()
             }
+            "Flatten" => self.accepts_big_integer(),
             "MaskField" => self.passes_tombstone(),
             "ExtractNewRecordState" => self.keeps_null_when_dropping_fields(),
             _ => false,
@@ -77,6 +78,11 @@ impl Difference<'_> {
             || format.contains(".SSSS")
             || (format.contains(".S") && has_other_fraction);
         is_misleading && self.failure.is_none()
+    }
+
+    fn accepts_big_integer(&self) -> bool {
+        let mut decimals = self.input.split(' ').filter_map(|word| Decimal::parse(word.strip_prefix('m')?));
+        self.java == "refused" && decimals.any(|number| number.is_big_integer())
     }
 
     fn passes_tombstone(&self) -> bool {

@@ -8,7 +8,7 @@ use klamm_connect_api::Properties;
 use klamm_connect_runtime::{ExactlyOnce, State, Target, Validation};
 use serde_json::Value;
 use tokio::time::timeout;
-use tracing::{info, warn};
+use tracing::info;
 
 use super::shared::Herder;
 use crate::configs::{ConfigRecord, Restart};
@@ -69,12 +69,7 @@ impl Herder {
         if let Some(message) = validation.refusal() {
             return Err(Refusal::bad_request(message));
         }
-        for warning in &validation.warnings {
-            warn!("connector {name}: {warning}");
-        }
-        for remark in &validation.remarks {
-            warn!("connector {name}: {}", remark.message);
-        }
+        // Warnings and remarks are not logged here: the connector and its tasks log them when they start.
         Ok(())
     }
 

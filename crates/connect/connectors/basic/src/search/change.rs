@@ -4,6 +4,10 @@ use klamm_connect_api::{Record, SchemaAndValue, Value};
 
 use super::options::{IdSource, OnNull, Options};
 
+pub const NO_SCHEMA: &str = "change events without schemas are indexed as the source has written them: by default, \
+    decimals in base64, and dates and times as numbers. For readable values, fill a new index from a new topic with \
+    Avro or schemas.enable=true, and set klamm.document.types=readable. To keep these forms, set it to original";
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Change {
     /// The value is a document.
@@ -37,6 +41,10 @@ pub fn open(record: &mut Record, ids: IdSource, options: &Options) -> Change {
         }
         _ => Change::Write,
     }
+}
+
+pub fn is_schemaless_event(data: &SchemaAndValue) -> bool {
+    data.schema.is_none() && operation(&data.value).is_some()
 }
 
 /// An envelope is recognized by its fields, because it may have no schema.

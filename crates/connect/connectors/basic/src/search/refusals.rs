@@ -95,7 +95,9 @@ impl Refusals {
             Behavior::Ignore => debug!("connector {connector} skips {}: {reason}", place(origin)),
             Behavior::Warn => warn!("connector {connector} skips {}: {reason}", place(origin)),
             Behavior::Report => return self.context.reject(origin, Failure::bad_record(reason)).await,
-            Behavior::Fail => return Err(Failure::fatal(reason).context(place(origin))),
+            Behavior::Fail => {
+                return self.context.reject(origin, Failure::fatal(reason).context(place(origin))).await;
+            }
         }
         Ok(())
     }

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | a record meets a higher version, or its unchanged value is not in the index | it is unconfirmed, and its offset is not committed |
 //! | a later record of the partition replaces or deletes the document | it is confirmed |
-//! | the partition is read to its end, or ends before the higher version | the task fails |
+//! | the partition is read to its end, or ends before the higher version | its topic stops |
 
 use std::collections::HashMap;
 
@@ -66,15 +66,15 @@ impl Unconfirmed {
         }
     }
 
-    /// Fails if a partition that ends at the offset `end` cannot confirm one of its records.
-    pub fn check(&self, partition: &TopicPartition, end: i64) -> Result<(), Failure> {
-        let Some(state) = self.0.get(partition) else { return Ok(()) };
+    /// The first record that a partition which ends at the offset `end` cannot confirm, with its fatal failure.
+    pub fn first_failed(&self, partition: &TopicPartition, end: i64) -> Option<(Origin, Failure)> {
+        let state = self.0.get(partition)?;
         let is_final = |cause: &Cause| {
             state.position >= end || matches!(cause, Cause::HigherVersion(version) if *version >= end)
         };
         let first = state.documents.values().filter(|entry| is_final(&entry.1)).min_by_key(|entry| entry.0);
-        let Some((offset, cause)) = first else { return Ok(()) };
-        Err(Failure::fatal(match cause {
+        let (offset, cause) = first?;
+        let failure = Failure::fatal(match cause {
             Cause::HigherVersion(version) => format!(
                 "the record at offset {offset} of {partition} is not written: its document has the version \
                  {version}, which is not from this partition. The topic was created again, the key is in several \
@@ -87,6 +87,16 @@ impl Unconfirmed {
                  restart this task. To prevent this after a change of a key, set klamm.reread.on.key.change=true \
                  in the source, or give the table REPLICA IDENTITY FULL"
             ),
-        }))
+        });
+        // A fatal failure makes no dead letter, so the record's content is not needed.
+        let origin = Origin {
+            partition: partition.clone(),
+            offset: *offset,
+            timestamp_ms: None,
+            key: None,
+            value: None,
+            headers: Vec::new(),
+        };
+        Some((origin, failure))
     }
 }

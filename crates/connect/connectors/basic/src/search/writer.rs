@@ -13,7 +13,7 @@ use super::bulk::Item;
 use super::change::{self, Change};
 use super::cluster::Servers;
 use super::index::{Index, Need, name_of};
-use super::options::{IdSource, OnNull, Options};
+use super::options::{IdSource, OnNull, Options, Types};
 use super::outcome::Outcome;
 use super::sender::Sender;
 use super::{stored, truncate};
@@ -30,6 +30,8 @@ pub struct Writer {
     context: Context,
     /// Whether the next tombstone that is ignored causes a warning.
     warns_of_tombstone: bool,
+    /// The same for the next change event without a schema.
+    warns_of_no_schema: bool,
     pub sender: Sender,
 }
 
@@ -55,6 +57,7 @@ impl Writer {
             assigned: BTreeSet::new(),
             context: context.clone(),
             warns_of_tombstone: options.has_default_on_null,
+            warns_of_no_schema: options.types != Some(Types::Original),
             sender: Sender::new(&options, context),
             options,
         })
@@ -84,8 +87,10 @@ impl Writer {
             // The conflicts of a call are judged in the next one. If they are due to a successor of this
             // task, the partition has been revoked by then.
             for partition in self.sender.unconfirmed.partitions() {
-                if let Some(end) = self.context.end_offset(&partition).await {
-                    self.sender.unconfirmed.check(&partition, end)?;
+                if let Some(end) = self.context.end_offset(&partition).await
+                    && let Some((origin, failure)) = self.sender.unconfirmed.first_failed(&partition, end)
+                {
+                    self.context.reject(&origin, failure).await?;
                 }
             }
             let mut added = Ok(());
@@ -109,6 +114,10 @@ impl Writer {
             Ok(topic) => topic,
             Err(failure) => return self.context.reject(&origin, failure).await,
         };
+        if self.warns_of_no_schema && change::is_schemaless_event(&record.value) {
+            self.warns_of_no_schema = false;
+            self.context.warn("no schema", format_args!("topic {}: {}", record.topic, change::NO_SCHEMA));
+        }
         let ids = topic.target.ids;
         let result = match change::open(&mut record, ids, &self.options) {
             Change::Tombstone => self.skip_tombstone(&record, ids).map_err(Unfit::from),

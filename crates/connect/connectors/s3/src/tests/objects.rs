@@ -130,11 +130,11 @@ fn a_tombstone_is_a_bad_record_unless_it_is_ignored() {
         ("behavior.on.null.values", "ignore"),
         ("errors.deadletterqueue.topic.name", "dead"),
         ("errors.tolerance", "all"),
-        ("report.null.values.to.dlq", "false"),
+        ("report.null.values.to.dlq", "true"),
     ];
     assert_eq!(
         [2, 3, 4].map(|count| alone(&with_queue[..count], &tombstone).is_none()),
-        [false, true, false]
+        [false, false, true]
     );
 }
 

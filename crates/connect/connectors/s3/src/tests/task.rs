@@ -8,7 +8,8 @@ use klamm_connect_api::plugin::MemoryHost;
 use klamm_connect_api::{Context, FailureKind, SchemaAndValue, Sink};
 use klamm_store::Environment;
 
-use super::fixtures::{Pairs, numbered, partition, position, record_in, settings};
+use super::fixtures::{Pairs, numbered, partition, position, record_in, row, settings};
+use crate::settings::AVRO;
 use crate::sink::S3Sink;
 
 async fn open(host: &Rc<MemoryHost>, folder: &Path, flush_size: &str) -> S3Sink {
@@ -96,4 +97,17 @@ async fn draining_stores_the_records_before_one_that_a_converter_has_refused() {
     sink.drain().await.unwrap();
     sink.flush(&mut offsets).await.unwrap();
     assert_eq!((first_object(folder.path()), offsets), ("0\n1\n".to_owned(), position(2)));
+}
+
+#[tokio::test]
+async fn avro_without_a_schema_causes_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let context = Context::new("c", Rc::new(MemoryHost::default()));
+    let backend = Backend::Directory(folder.path().to_owned());
+    let avro = settings(&[("format.class", AVRO)]);
+    for (record, warnings) in [(row(0, "a"), 0), (numbered(0), 1)] {
+        let mut sink = S3Sink::new(&avro, &context, &backend, Environment::default()).unwrap();
+        sink.put(vec![record]).await.unwrap();
+        assert_eq!(context.warnings.all().len(), warnings);
+    }
 }

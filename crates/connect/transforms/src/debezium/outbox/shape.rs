@@ -33,6 +33,7 @@ impl Shape {
             Value::Boolean(_) => Shape::Boolean,
             Value::Int64(number) if i32::try_from(*number).is_ok() => Shape::Int32,
             Value::Int64(_) => Shape::Int64,
+            Value::Decimal(_) => return Err(Failure::bad_record("it has an integer beyond 64 bits")),
             Value::Float64(_) => Shape::Float,
             Value::String(_) => Shape::Text,
             Value::Array(elements) if elements.is_empty() => Shape::EmptyArray,

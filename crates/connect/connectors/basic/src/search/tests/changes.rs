@@ -1,6 +1,8 @@
 //! Debezium's events, and records that are repeated.
 
-use klamm_connect_api::{SinkOffset, SinkOffsets, TopicPartition};
+use klamm_connect_api::plugin::Host;
+use klamm_connect_api::plugin::erased::Attempt;
+use klamm_connect_api::{Fields, LocalFuture, Origin, SinkOffset, SinkOffsets, TopicPartition};
 
 use super::super::key::key_text;
 use super::*;
@@ -54,7 +56,8 @@ fn judged(task: &mut Task, position: i64, end: i64) -> (i64, Result<(), Failure>
     let mut offsets =
         SinkOffsets::from([(partition.clone(), SinkOffset { offset: position, metadata: String::new() })]);
     task.writer.sender.unconfirmed.hold_back(&mut offsets);
-    (offsets[&partition].offset, task.writer.sender.unconfirmed.check(&partition, end))
+    let failed = task.writer.sender.unconfirmed.first_failed(&partition, end);
+    (offsets[&partition].offset, failed.map_or(Ok(()), |(_, failure)| Err(failure)))
 }
 
 #[tokio::test]
@@ -162,4 +165,59 @@ async fn a_truncate_in_a_topic_with_several_partitions_stops_the_task() {
 fn the_fields_of_a_key_cannot_run_together() {
     let key = Value::Map(vec![("b".into(), "x\",".into()), ("a".into(), Value::Int64(1))]);
     assert_eq!(key_text(&key).unwrap(), r#"[1,"x\","]"#);
+}
+
+/// A worker whose partitions end at the offset 6, and whose failures name the rejected record.
+struct RejectingHost;
+
+impl Host for RejectingHost {
+    fn offsets<'a>(&'a self, _: &'a [Fields]) -> Attempt<'a, Vec<Option<Fields>>> {
+        unreachable!()
+    }
+
+    fn commit<'a>(&'a self, _: &'a SinkOffsets) -> Attempt<'a> {
+        unreachable!()
+    }
+
+    fn reject<'a>(&'a self, origin: &'a Origin, cause: Failure) -> Attempt<'a> {
+        Box::pin(async move { Err(cause.context(format!("rejected {}", origin.offset))) })
+    }
+
+    fn end_offset<'a>(&'a self, _: &'a TopicPartition) -> LocalFuture<'a, Option<i64>> {
+        Box::pin(async { Some(6) })
+    }
+}
+
+#[tokio::test]
+async fn the_worker_learns_which_record_has_a_conflict() {
+    let error = json!({ "type": "version_conflict_engine_exception", "reason": "current version [8]" });
+    let body = json!({ "items": [{ "index": { "status": 409, "error": error } }] });
+    let server = server_with(move |_| Reply::json(200, body.clone())).await;
+    let context = Context::new("search", Rc::new(RejectingHost));
+    for more in [&[NO_SCHEMA][..], &[NO_SCHEMA, ("behavior.on.version.conflict", "fail")]] {
+        let settings = settings::<Aiven>(&server.url, more);
+        let mut writer = SearchSink::<Aiven>::open(&settings, &context).await.unwrap().writer;
+        let first = writer.put(vec![record("t", 5, "k", "n", 1)]).await;
+        assert_fails(first.and(writer.put(Vec::new()).await), FailureKind::Fatal, "rejected 5");
+    }
+}
+
+#[tokio::test]
+async fn an_event_without_a_schema_causes_a_warning() {
+    let server = server_with(accepted).await;
+    let envelope = Value::Map(vec![
+        ("op".into(), "c".into()),
+        ("after".into(), Value::Map(vec![("price".into(), "fQ==".into())])),
+        ("source".into(), Value::Map(vec![("connector".into(), "postgresql".into())])),
+    ]);
+    for (types, warnings) in [("auto", 1), ("original", 0)] {
+        let context = Context::new("search", Rc::new(MemoryHost::default()));
+        let settings = settings::<Aiven>(&server.url, &[NO_SCHEMA, ("klamm.document.types", types)]);
+        let mut writer = SearchSink::<Aiven>::open(&settings, &context).await.unwrap().writer;
+        writer
+            .put(vec![sink_record("t", 0, "k", SchemaAndValue::schemaless(envelope.clone()))])
+            .await
+            .unwrap();
+        assert_eq!(context.warnings.all().len(), warnings);
+    }
 }
