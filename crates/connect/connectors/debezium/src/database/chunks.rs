@@ -125,6 +125,9 @@ impl Chunks {
         let query = condition.filter(|text| is_query(text)).or(configured);
         let mut selection =
             Selection::read(connection, options, events, info, Extent::Streamed, query).await?;
+        if query.is_none() && info.may_be_exposed_by(&selection.table.relation) {
+            return Err(Failure::transient("its new columns wait for the next check of the catalog"));
+        }
         if let Some(condition) = condition.filter(|text| !is_query(text)) {
             selection.source += &format!(" AND ({condition}\n)");
         }

@@ -76,7 +76,7 @@ impl Copier {
             if let Some(table) = inventory.tables.get(&job.oid) {
                 info!("The incremental snapshot of {} is complete", table.id());
                 if job.condition.is_none() {
-                    ledger.note_copied(&table.id());
+                    ledger.note_copied(&table.id(), &job);
                 }
             }
             self.end_table(capture);

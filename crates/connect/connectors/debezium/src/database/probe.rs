@@ -9,7 +9,7 @@ use super::catalog::{captured_tables, describe, first_row, snapshot_tables};
 use super::slot::{self, Slot};
 use super::{publication, signal_topic};
 use crate::events::inspect;
-use crate::settings::operation::SIGNAL_SERVERS;
+use crate::settings::operation::{IDENTITIES, Identity, SIGNAL_SERVERS, identities};
 use crate::settings::supported::{HOSTNAME, PUBLICATION, SLOT, TABLES, USER};
 use crate::settings::{Options, SnapshotMode};
 
@@ -79,6 +79,7 @@ async fn check_publication(connection: &mut Connection, options: &Options) -> Re
 async fn inspect_tables(connection: &mut Connection, options: &Options) -> Result<(), Failure> {
     // Reading a default waits for the table's lock. The task gives the same warnings later.
     connection.query("SET lock_timeout = 1000").await?;
+    let requested = identities(options.text(&IDENTITIES))?;
     for table in captured_tables(connection, options).await?.into_iter().take(INSPECTED_MAX) {
         let mut relation = table.relation;
         let description = match describe(connection, &relation).await {
@@ -86,6 +87,14 @@ async fn inspect_tables(connection: &mut Connection, options: &Options) -> Resul
             outcome => outcome?,
         };
         relation.columns = description.columns.iter().map(|known| known.column.clone()).collect();
+        let id = format!("{}.{}", relation.schema, relation.name);
+        let identity = requested.iter().find(|(pattern, _)| pattern.matches(&id).unwrap_or(false));
+        if matches!(identity, Some((_, Identity::Full))) {
+            // The task will set this identity, which has no index.
+            for column in &mut relation.columns {
+                column.is_identity = false;
+            }
+        }
         inspect(relation, &description, options)?;
     }
     Ok(())

@@ -77,6 +77,8 @@ pub async fn rehearse(connection: &mut Connection, options: &Options) -> Result<
     let mut warnings = Planner::new(&after, options)?.omissions();
     warnings.extend(refusal);
     warnings.extend(planner.broken_tables());
+    let requested = planner.requested_identities()?;
+    identities.retain(|sql| !requested.contains(sql));
     if !identities.is_empty() {
         warnings.push(format!(
             "PostgreSQL needs a replica identity for updates of a published table, so the task will run {}",

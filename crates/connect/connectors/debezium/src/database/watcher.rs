@@ -14,7 +14,7 @@ use crate::events::Relation;
 use crate::settings::Options;
 use crate::settings::operation::CATALOG_INTERVAL;
 use crate::tables::publishing::Planner;
-use crate::tables::{Inventory, Ledger, Signal, some_names};
+use crate::tables::{Inventory, Ledger, Signal};
 
 /// The pause after a check is at least this many times its duration, which limits the cost of a large catalog.
 const PAUSE_FACTOR: u32 = 50;
@@ -74,16 +74,7 @@ impl Watcher {
         if start >= self.next_statements && self.publish(connection).await? {
             self.inventory = survey::read(connection, &self.options).await?;
         }
-        let with_leftovers = ledger.observe(&self.inventory, &self.options);
-        if !with_leftovers.is_empty() {
-            let message = format!(
-                "DDL may have removed rows or keys of {} without events, and consumers keep them. With \
-                 klamm.snapshot.on.schema.change=true and skipped.operations=none, such DDL gives a truncate \
-                 event and a new snapshot",
-                some_names(&with_leftovers)
-            );
-            self.options.warnings.set(&message, &message);
-        }
+        ledger.observe(&self.inventory, &self.options);
         let planner = Planner::new(&self.inventory, &self.options)?;
         let mut warnings = ledger.warnings(&self.connector);
         warnings.extend(planner.broken_tables());

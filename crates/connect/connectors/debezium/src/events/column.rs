@@ -117,7 +117,6 @@ impl Column {
         let is_nullable_with_default = self.codec.schema.is_optional && self.codec.schema.default.is_some();
         set(Hazard::NullBecomesDefault, is_nullable_with_default && !options.output.keeps_nulls);
         set(Hazard::Inexact, self.codec.is_inexact(&declared.name));
-        set(Hazard::Unrepresentable, self.codec.is_partial() && self.may_be_null() && !self.is_strict);
         let is_always_logged = !relation.has_identity_index() || relation.columns[self.index].is_identity;
         let may_be_missing = declared.may_be_large && !is_always_logged && !self.is_reselected;
         // That setting is of use only to consumers that understand placeholders.

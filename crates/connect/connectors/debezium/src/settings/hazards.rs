@@ -16,7 +16,6 @@ pub enum Hazard {
     NullBecomesDefault,
     LeftOut,
     Inexact,
-    Unrepresentable,
     Placeholder,
     Reread,
     SharedKey,
@@ -34,9 +33,6 @@ impl Hazard {
             Hazard::NullBecomesDefault => "NULL can be written as the column's default",
             Hazard::LeftOut => "Columns whose types Debezium does not know are left out",
             Hazard::Inexact => "An interval loses its months, a timetz its offset, and a varbit its length",
-            Hazard::Unrepresentable => {
-                "NaN and arrays of several dimensions would become null or the default"
-            }
             Hazard::Placeholder => "A placeholder replaces each large value that an update has not changed",
             Hazard::Reread => {
                 "The log lacks unchanged large values, so a record can have a newer one or none"
@@ -66,7 +62,7 @@ impl Hazard {
                  JsonConverter and the transforms, and ignore.default.for.nullables=true for AvroConverter"
             }
             Hazard::LeftOut => "Add them to klamm.text.columns",
-            Hazard::Inexact | Hazard::Unrepresentable | Hazard::Replaced => {
+            Hazard::Inexact | Hazard::Replaced => {
                 "klamm.text.columns writes exact values, and changes the field's type to string"
             }
             Hazard::Placeholder => {

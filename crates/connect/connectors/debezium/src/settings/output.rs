@@ -12,6 +12,8 @@ pub struct Output {
     pub keeps_nulls: bool,
     /// Whether the names of schemas and fields are certain to reach Avro unchanged.
     pub needs_avro_names: bool,
+    /// Whether a transform drops the records of TRUNCATE.
+    pub drops_truncates: bool,
 }
 
 impl Output {
@@ -26,14 +28,17 @@ impl Output {
             is("value.converter.replace.null.with.default", "false")
         };
         let mut needs_avro_names = is_avro && !is("value.converter.scrub.invalid.names", "true");
+        let mut drops_truncates = false;
         for alias in text("transforms").split(',').map(str::trim).filter(|alias| !alias.is_empty()) {
             let class = text(&format!("transforms.{alias}.type"));
+            drops_truncates |=
+                class.ends_with("ExtractNewRecordState") || class.ends_with("UnwrapFromEnvelope");
             if !WITHOUT_CHANGES.iter().any(|name| class.ends_with(name)) {
                 keeps_nulls &= is(&format!("transforms.{alias}.replace.null.with.default"), "false");
                 needs_avro_names &= class.ends_with("ExtractNewRecordState");
             }
         }
-        Output { keeps_nulls, needs_avro_names }
+        Output { keeps_nulls, needs_avro_names, drops_truncates }
     }
 
     /// Whether the converter would refuse a field with this name.

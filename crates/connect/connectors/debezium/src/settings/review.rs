@@ -24,8 +24,13 @@ pub fn warnings(settings: &Settings) -> Vec<Problem> {
     let settings = &options.settings;
     let mut warnings = without_effect(settings);
     if !settings.is_set(&SKIPPED) && options.snapshot_mode != SnapshotMode::InitialOnly {
-        let message = "TRUNCATE has no record by default, so a copy keeps the removed rows. Set \
-                       skipped.operations=none if the consumers can handle such records, which have no key";
+        let message = if Output::new(settings.properties()).drops_truncates {
+            "TRUNCATE has no record after ExtractNewRecordState, so a copy keeps the removed rows. Use DELETE \
+             instead, or empty the copy too. skipped.operations=t ends this warning"
+        } else {
+            "TRUNCATE has no record by default, so a copy keeps the removed rows. Set \
+             skipped.operations=none if the consumers can handle such records, which have no key"
+        };
         warnings.push(Problem::new(&SKIPPED, message));
     }
     if !settings.is(&PLUGIN, "pgoutput") {

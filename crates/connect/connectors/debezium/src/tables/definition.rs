@@ -58,6 +58,15 @@ pub struct Definition {
     /// Whether its rows may differ from its records, until it is copied again.
     #[serde(rename = "s", skip_serializing_if = "is_default")]
     pub is_stale: bool,
+    /// The number and the hash of the name of each masked or excluded column.
+    #[serde(rename = "h", skip_serializing_if = "is_default")]
+    pub hidden: Vec<(u32, u32)>,
+    /// Whether a rename has exposed hidden data, so that it is copied only on request.
+    #[serde(rename = "w", skip_serializing_if = "is_default")]
+    pub is_withheld: bool,
+    /// Whether consumers may keep rows that it no longer has.
+    #[serde(rename = "r", skip_serializing_if = "is_default")]
+    pub has_leftovers: bool,
     /// Whether no streamed table has the name any more. The topic still has the rows.
     #[serde(rename = "g", skip_serializing_if = "is_default")]
     pub is_gone: bool,
@@ -79,6 +88,7 @@ impl Definition {
     /// `entry` is the publication's entry through which the table is published.
     pub fn new(table: &TableInfo, partitions: &[&TableInfo], entry: Option<u32>) -> Definition {
         let key_attributes: String = in_key(table).map(|column| column.attributes.as_str()).collect();
+        let hidden = table.columns.iter().filter(|column| column.is_hidden());
         Definition {
             oid: table.oid,
             columns: Prefix::of(&columns(table)),
@@ -90,13 +100,20 @@ impl Definition {
             file: table.file,
             partitions: partitions.iter().map(|partition| (partition.oid, partition.file)).collect(),
             entry,
-            is_stale: false,
-            is_gone: false,
+            hidden: hidden.map(|column| (column.number, hash(&column.name))).collect(),
+            ..Definition::default()
         }
     }
 
     pub fn gone(oid: u32) -> Definition {
         Definition { oid, is_gone: true, ..Definition::default() }
+    }
+
+    /// Whether `table` shows a hidden column under a new name. Under the same name, the user has chosen that.
+    pub fn is_exposed_by(&self, table: &TableInfo) -> bool {
+        let mut shown = table.columns.iter().filter(|column| !column.is_hidden());
+        shown
+            .any(|it| self.hidden.iter().any(|&(number, name)| number == it.number && name != hash(&it.name)))
     }
 
     /// Compares it with the definition `now`, which was made of `table` and `partitions`.

@@ -74,6 +74,7 @@ pub struct ColumnInfo {
     /// Whether changes have it. Most generated columns are listed, but not streamed.
     pub is_streamed: bool,
     pub is_captured: bool,
+    pub is_masked: bool,
     /// Whether the keys of records may have it.
     pub is_in_key: bool,
     /// Whether the rows that existed when it was added have got a default.
@@ -84,6 +85,12 @@ pub struct ColumnInfo {
     pub labels: Vec<(u32, String)>,
     /// The numbers of the attributes, if its type is or contains a composite one. Values lack their names.
     pub attributes: String,
+}
+
+impl ColumnInfo {
+    pub fn is_hidden(&self) -> bool {
+        self.is_masked || !self.is_captured
+    }
 }
 
 impl TableInfo {
@@ -99,6 +106,13 @@ impl TableInfo {
 
     pub fn has_name_of(&self, relation: &Relation) -> bool {
         self.schema == relation.schema && self.name == relation.name
+    }
+
+    /// Whether the newer `relation` has an unknown column, which may be a hidden one with a new name.
+    pub fn may_be_exposed_by(&self, relation: &Relation) -> bool {
+        let is_known = |name: &str| self.columns.iter().any(|column| column.name == name);
+        self.columns.iter().any(ColumnInfo::is_hidden)
+            && relation.columns.iter().any(|it| !is_known(&it.name))
     }
 
     pub fn has_columns_of(&self, relation: &Relation) -> bool {

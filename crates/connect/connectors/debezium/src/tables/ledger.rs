@@ -42,6 +42,12 @@ struct Known {
     tables: BTreeMap<String, Definition>,
 }
 
+impl Known {
+    fn names(&self, applies: fn(&Definition) -> bool) -> Vec<String> {
+        self.tables.iter().filter(|(_, definition)| applies(definition)).map(|(id, _)| id.clone()).collect()
+    }
+}
+
 #[derive(Default)]
 pub struct Ledger {
     known: Option<Known>,
@@ -96,35 +102,43 @@ impl Ledger {
         }
     }
 
-    /// Compares the tables with the known ones, and queues the snapshots that are needed. Returns the names
-    /// of the tables whose topics may keep rows that no longer exist.
-    pub fn observe(&mut self, inventory: &Inventory, options: &Options) -> Vec<String> {
+    /// Compares the tables with the known ones, and queues the snapshots that are needed.
+    pub fn observe(&mut self, inventory: &Inventory, options: &Options) {
         let newest = inventory.tables.keys().next_back().copied().unwrap_or_default();
         let mut now = Known { newest, scope: scope(inventory, options), tables: BTreeMap::new() };
         let before = self.known.take();
         let all_partitions = inventory.partitions();
-        let mut with_leftovers = Vec::new();
         for table in inventory.streamed() {
             let partitions = all_partitions.get(&table.oid).map(Vec::as_slice).unwrap_or_default();
             let entry = inventory.published_by(table).and_then(|member| member.entry);
             let mut definition = Definition::new(table, partitions, entry);
             if let Some(before) = &before {
-                let has_lost_rows = match before.tables.get(&table.id()) {
+                let old = before.tables.get(&table.id());
+                definition.has_leftovers = old.is_some_and(|old| old.has_leftovers);
+                let has_lost_rows = match old {
                     Some(old) if old.oid == table.oid && !old.is_gone => {
+                        definition.is_withheld = old.is_withheld;
+                        if old.is_exposed_by(table) {
+                            self.withhold(&mut definition);
+                        }
                         let effect = old.effect(&definition, table, partitions);
-                        definition.is_stale = self.altered(table, effect, old.is_stale, options);
+                        let is_repaired = repairs(table, options) && !definition.is_withheld;
+                        definition.is_stale = self.altered(table, effect, old.is_stale, is_repaired, options);
                         effect == Effect::RemovedRows
                     }
-                    old => {
+                    _ if is_exposed_by_new_name(table, before, options) => {
+                        self.withhold(&mut definition);
+                        old.is_some()
+                    }
+                    _ => {
                         let is_complete =
                             before.scope == now.scope && is_streamed_since_creation(table, inventory, before);
                         self.added(table, is_complete, old.is_some(), options);
-                        self.withhold_if_exposed(table, before, options);
                         old.is_some()
                     }
                 };
-                if has_lost_rows && !may_truncate(table, options) {
-                    with_leftovers.push(table.id());
+                if has_lost_rows {
+                    definition.has_leftovers = definition.is_withheld || !may_truncate(table, options);
                 }
             }
             now.tables.insert(table.id(), definition);
@@ -135,13 +149,12 @@ impl Ledger {
         self.queue.jobs.retain(|job| inventory.streamed_table(job.oid).is_some());
         self.is_known_encoded &= before.as_ref() == Some(&now);
         self.known = Some(now);
-        with_leftovers
     }
 
     /// `is_complete` says that the stream has all its rows, and `replaces` that its topic has older ones.
     fn added(&mut self, table: &TableInfo, is_complete: bool, replaces: bool, options: &Options) {
         if replaces && repairs(table, options) {
-            return self.queue.add(Job { truncates: may_truncate(table, options), ..Job::new(table.oid) });
+            return self.queue.add(Job::repair(table.oid, may_truncate(table, options)));
         }
         let is_wanted = options.snapshot_mode != SnapshotMode::NoData
             && options.settings.flag(&NEW_TABLES)
@@ -157,27 +170,29 @@ impl Ledger {
         }
     }
 
-    /// Cancels the snapshots of a renamed table if they would publish what was hidden under its earlier name.
-    fn withhold_if_exposed(&mut self, table: &TableInfo, before: &Known, options: &Options) {
-        let mut earlier = before.tables.iter().filter(|(_, definition)| definition.oid == table.oid);
-        let Some((old_id, _)) = earlier.find(|(id, _)| exposes(table, id, options)) else { return };
-        self.queue.jobs.retain(|job| job.oid != table.oid);
-        let message = format!(
-            "{old_id} is now {}, which its masks or column filters do not match. Its changes show those \
-             columns, and its rows are not copied. Correct the settings, then use klamm connector snapshot",
-            table.id()
-        );
-        options.warnings.set(&message, &message);
+    /// Cancels the snapshots of a table, because they would publish what was hidden under an earlier name.
+    fn withhold(&mut self, definition: &mut Definition) {
+        let oid = definition.oid;
+        definition.is_withheld = true;
+        definition.has_leftovers |= self.queue.jobs.iter().any(|job| job.oid == oid && job.truncates);
+        self.queue.jobs.retain(|job| job.oid != oid);
     }
 
     /// Returns whether the table is stale afterwards.
-    fn altered(&mut self, table: &TableInfo, effect: Effect, was_stale: bool, options: &Options) -> bool {
+    fn altered(
+        &mut self,
+        table: &TableInfo,
+        effect: Effect,
+        was_stale: bool,
+        is_repaired: bool,
+        options: &Options,
+    ) -> bool {
         if effect == Effect::None && !was_stale {
             return false;
         }
-        if repairs(table, options) {
+        if is_repaired {
             let truncates = effect == Effect::RemovedRows && may_truncate(table, options);
-            self.queue.add(Job { truncates, ..Job::new(table.oid) });
+            self.queue.add(Job::repair(table.oid, truncates));
             return false;
         }
         let has_changed = matches!(effect, Effect::ChangedRows | Effect::RemovedRows);
@@ -195,29 +210,55 @@ impl Ledger {
         if (!is_renamed && table.has_columns_of(relation)) || !repairs(table, options) {
             return false;
         }
+        let definition = self.known.as_ref().and_then(|known| known.tables.get(&table.id()));
+        if definition.is_some_and(|definition| definition.is_withheld) {
+            return false;
+        }
         if is_renamed && exposes(table, &format!("{}.{}", relation.schema, relation.name), options) {
             return false;
         }
         // The deletes under another name are in another topic.
-        self.queue.add(Job { truncates: is_renamed && may_truncate(table, options), ..Job::new(table.oid) });
+        self.queue.add(Job::repair(table.oid, is_renamed && may_truncate(table, options)));
         true
     }
 
-    /// Ends the warning about an altered table.
-    pub fn note_copied(&mut self, id: &str) {
-        if let Some(definition) = self.known.as_mut().and_then(|known| known.tables.get_mut(id))
-            && definition.is_stale
-        {
-            definition.is_stale = false;
-            self.is_known_encoded = false;
+    /// Ends the warnings about a table that `job` has copied. Some need the user to act, and so to request it.
+    pub fn note_copied(&mut self, id: &str, job: &Job) {
+        let Some(definition) = self.known.as_mut().and_then(|known| known.tables.get_mut(id)) else { return };
+        let before = definition.clone();
+        definition.is_stale = false;
+        if !job.is_repair && !job.is_first {
+            definition.is_withheld = false;
+            definition.has_leftovers = false;
         }
+        self.is_known_encoded &= *definition == before;
     }
 
     pub fn warnings(&self, connector: &str) -> Vec<String> {
         let Some(known) = &self.known else { return Vec::new() };
         let mut warnings = Vec::new();
-        let stale = known.tables.iter().filter(|(_, definition)| definition.is_stale);
-        let stale: Vec<String> = stale.map(|(id, _)| id.clone()).collect();
+        let withheld = known.names(|it| it.is_withheld);
+        if let Some(first) = withheld.first() {
+            warnings.push(format!(
+                "After a rename, masks, column filters or snapshot.select.statement.overrides no longer match {}. \
+                 Changes can show hidden columns, and the rows are not copied automatically. Correct the \
+                 settings first. Then `klamm connector snapshot {connector} {first}` copies all rows, without \
+                 the overrides; the signal execute-snapshot takes a filter",
+                some_names(&withheld)
+            ));
+        }
+        let with_leftovers = known.names(|it| it.has_leftovers);
+        if let Some(first) = with_leftovers.first() {
+            warnings.push(format!(
+                "DDL may have removed rows or keys of {} without events, and consumers keep them. Remove them \
+                 there; `klamm connector snapshot {connector} {first}` does not, but ends this warning. With \
+                 klamm.snapshot.on.schema.change=true and skipped.operations=none, later DDL gives a new \
+                 snapshot after a truncate event, which ExtractNewRecordState would drop",
+                some_names(&with_leftovers)
+            ));
+        }
+        // This advice would publish the hidden columns of a withheld table.
+        let stale = known.names(|it| it.is_stale && !it.is_withheld);
         if let Some(first) = stale.first() {
             warnings.push(format!(
                 "DDL may have changed the rows of {} without events. Copy each again, as with `klamm connector \
@@ -242,13 +283,22 @@ fn repairs(table: &TableInfo, options: &Options) -> bool {
         && !overrides(&options.settings).contains_key(&table.id())
 }
 
-/// Whether records show a column that the settings hide under the name `old_id`. A failed match counts too.
+fn is_exposed_by_new_name(table: &TableInfo, before: &Known, options: &Options) -> bool {
+    let mut earlier = before.tables.iter().filter(|(_, old)| old.oid == table.oid);
+    earlier.any(|(id, old)| old.is_withheld || old.is_exposed_by(table) || exposes(table, id, options))
+}
+
+/// Whether a snapshot shows data that the settings hide under the name `old_id`. A failed match counts too.
 fn exposes(table: &TableInfo, old_id: &str, options: &Options) -> bool {
     let shows = |id: &str, column: &str| -> Result<bool, Failure> {
         let path = format!("{id}.{column}");
         Ok(options.columns.allows(&path)? && options.rules.mask(&path)?.is_none())
     };
     let id = table.id();
+    let queries = overrides(&options.settings);
+    if queries.contains_key(old_id) && !queries.contains_key(&id) {
+        return true;
+    }
     let mut hidden = table.columns.iter().filter(|column| !shows(old_id, &column.name).unwrap_or(false));
     hidden.any(|column| shows(&id, &column.name).unwrap_or(true))
 }

@@ -168,6 +168,18 @@ impl<'a> Planner<'a> {
         Ok((steps, refusal))
     }
 
+    /// The statements that `replica.identity.autoset.values` asks for.
+    pub fn requested_identities(&self) -> Result<Vec<String>, Failure> {
+        let mut statements = Vec::new();
+        for table in self.inventory.tables.values().filter(|table| table.is_logged) {
+            let identity = self.identity(table, false)?;
+            if identity != table.identity {
+                statements.push(identity_statement(table, &identity));
+            }
+        }
+        Ok(statements)
+    }
+
     /// Whether the table needs an entry. A partition of a wanted table is published through that one.
     fn lacks(&self, table: &TableInfo) -> bool {
         let has_wanted_root = self.inventory.lineage(table).skip(1).any(|ancestor| self.is_wanted(ancestor));

@@ -31,6 +31,9 @@ pub struct Job {
     /// Whether it is the table's first snapshot, to which `snapshot.select.statement.overrides` applies.
     #[serde(skip_serializing_if = "is_default")]
     pub is_first: bool,
+    /// Whether DDL has called for it. It cannot be stopped, because copies are wrong or incomplete until it ends.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_repair: bool,
     /// Whether a truncate event must still precede the rows.
     #[serde(skip_serializing_if = "is_default")]
     pub truncates: bool,
@@ -58,6 +61,10 @@ impl Job {
         Job { is_first: true, ..Job::new(oid) }
     }
 
+    pub fn repair(oid: u32, truncates: bool) -> Job {
+        Job { is_repair: true, truncates, ..Job::new(oid) }
+    }
+
     /// Whether it copies all the rows that `other` would.
     fn covers(&self, other: &Job) -> bool {
         self.oid == other.oid
@@ -70,9 +77,17 @@ impl Queue {
     /// Appends a job, and removes those that it makes needless.
     pub fn add(&mut self, mut job: Job) {
         job.truncates |= self.jobs.iter().any(|old| old.truncates && job.covers(old));
+        job.is_repair |= self.jobs.iter().any(|old| old.is_repair && job.covers(old));
         self.jobs.retain(|old| !job.covers(old));
         self.last_serial += 1;
         self.jobs.push(Job { serial: self.last_serial, ..job });
+    }
+
+    /// Removes the selected jobs, except for repairs.
+    pub fn stop(&mut self, is_selected: impl Fn(&Job) -> bool) {
+        self.jobs.retain(|job| job.is_repair || !is_selected(job));
+        // Nobody would resume after stopping all their snapshots.
+        self.is_paused &= self.jobs.iter().any(|job| !job.is_repair);
     }
 
     /// Lets the jobs of a table begin again.

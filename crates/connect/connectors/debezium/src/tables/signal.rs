@@ -125,11 +125,11 @@ impl Signal {
         };
         match kind {
             EXECUTE => execute(&data, queue, inventory)?,
-            "stop-snapshot" if data.data_collections.is_empty() => queue.jobs.clear(),
+            "stop-snapshot" if data.data_collections.is_empty() => queue.stop(|_| true),
             "stop-snapshot" => {
                 for expression in &data.data_collections {
                     let stopped = matching(expression, inventory)?;
-                    queue.jobs.retain(|job| !stopped.contains(&job.oid));
+                    queue.stop(|job| stopped.contains(&job.oid));
                 }
             }
             "pause-snapshot" => queue.is_paused = true,

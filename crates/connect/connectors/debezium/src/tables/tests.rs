@@ -50,6 +50,11 @@ fn restarted(tables: &[TableInfo], options: &Options) -> Ledger {
     ledger
 }
 
+fn reloaded(mut ledger: Ledger) -> Ledger {
+    ledger.encode();
+    Ledger::from_fields(&ledger.add_to(Fields::default())).expect("valid")
+}
+
 fn queued(ledger: &Ledger) -> Vec<u32> {
     ledger.queue.jobs.iter().map(|job| job.oid).collect()
 }
@@ -95,8 +100,9 @@ fn only_ddl_that_can_change_rows_gives_a_snapshot_or_a_warning() {
         let repaired = restarted(&tables, &options(&REPAIRS));
         assert_eq!(repaired.queue.jobs.first().map(|job| job.truncates), expected, "{index}");
         let mut warned = restarted(&tables, &options(&[]));
-        assert_eq!((queued(&warned).len(), warned.warnings("c").len()), (0, usize::from(expected.is_some())));
-        warned.note_copied("public.t1");
+        let count = expected.map_or(0, |truncates| 1 + usize::from(truncates));
+        assert_eq!((queued(&warned).len(), warned.warnings("c").len()), (0, count));
+        warned.note_copied("public.t1", &Job::new(1));
         assert!(warned.warnings("c").is_empty());
     }
 }
@@ -135,4 +141,54 @@ fn no_table_is_published_whose_updates_would_fail() {
     assert!(plan(&keyless, &[("klamm.replica.identity.autoset.missing", "false")]).is_err());
     assert!(plan(&TableInfo { identity: Identity::Full, generated: "v".into(), ..table(2) }, &[]).is_err());
     assert!(plan(&table(2), &[("replica.identity.autoset.values", ".*t2:NOTHING")]).is_err());
+}
+
+#[test]
+fn a_renamed_hidden_column_is_copied_only_on_request() {
+    let options = options(&REPAIRS);
+    for is_masked in [true, false] {
+        let mut tables = [table(1)];
+        let shown = ColumnInfo { number: 5, ..tables[0].columns[0].clone() };
+        tables[0].columns[0] = ColumnInfo { is_masked, is_captured: is_masked, ..shown.clone() };
+        let mut ledger = restarted(&tables, &options);
+        for name in ["renamed", "again"] {
+            ledger = reloaded(ledger);
+            tables[0].columns[0] = ColumnInfo { name: name.into(), ..shown.clone() };
+            ledger.observe(&inventory(&tables), &options);
+            assert!(queued(&ledger).is_empty() && ledger.warnings("c")[0].contains("After a rename"));
+        }
+        ledger.note_copied("public.t1", &Job::new(1));
+        assert!(ledger.warnings("c").is_empty());
+    }
+}
+
+#[test]
+fn a_renamed_table_is_not_copied_without_its_query() {
+    let options = options(&[
+        ("snapshot.select.statement.overrides", "public.t1"),
+        ("snapshot.select.statement.overrides.public.t1", "SELECT * FROM t1 WHERE id > 5"),
+    ]);
+    let ledger = restarted(&[TableInfo { name: "archive".into(), ..table(1) }], &options);
+    assert!(queued(&ledger).is_empty() && ledger.warnings("c")[0].contains("public.archive"));
+}
+
+#[test]
+fn a_repair_cannot_be_stopped() {
+    let tables = [TableInfo { key: "2N".into(), ..table(1) }, table(2)];
+    let mut ledger = reloaded(restarted(&tables, &options(&REPAIRS)));
+    ledger.queue.add(Job::new(1));
+    ledger.queue.is_paused = true;
+    let stop = Signal::from_record(br#"{"type": "stop-snapshot"}"#);
+    stop.apply(&mut ledger.queue, &inventory(&tables)).expect("valid");
+    assert!(queued(&ledger) == [1] && !ledger.queue.is_paused);
+}
+
+#[test]
+fn the_warning_about_removed_rows_outlasts_a_restart_and_a_repair() {
+    let tables = [TableInfo { key: "2N".into(), ..table(1) }];
+    let options = options(&REPAIRS[..1]);
+    let mut ledger = reloaded(restarted(&tables, &options));
+    ledger.observe(&inventory(&tables), &options);
+    ledger.note_copied("public.t1", &Job::repair(1, false));
+    assert!(ledger.warnings("c")[0].contains("consumers keep them"));
 }

@@ -121,3 +121,12 @@ fn the_naming_strategy_and_the_drivers_properties_apply() {
     assert_eq!(options.connection().connect_timeout.as_secs(), 7);
     assert_eq!(options.initial_statements(), ["SELECT ';'", "SELECT 2"]);
 }
+
+#[test]
+fn truncate_events_are_not_advised_if_a_transform_drops_them() {
+    for (class, is_advised) in [("RegexRouter", true), ("ExtractNewRecordState", false)] {
+        let given = properties(&[("transforms", "a"), ("transforms.a.type", class)]);
+        let warnings = PostgresSource::warnings(&settings(given));
+        assert_eq!(warnings.iter().any(|it| it.message.contains("skipped.operations=none")), is_advised);
+    }
+}

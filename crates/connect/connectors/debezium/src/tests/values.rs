@@ -163,3 +163,10 @@ fn a_large_text_has_a_warning_or_is_reselected() {
     ];
     assert_eq!(capture(&[ID, "c|25"], &more).unwrap().table.unavailable(&row, None), [1]);
 }
+
+#[test]
+fn an_ordinary_number_has_no_warning() {
+    let mut captured = capture(&[ID, "c|1700"], &[]).unwrap();
+    captured.insert(Cell::Text("1.25"));
+    assert!(!captured.warns("NaN"));
+}

@@ -4,7 +4,6 @@ use klamm_connect_api::{Schema, Struct, Type, Value};
 use klamm_java::JavaHashMap;
 
 use super::form::Form;
-use super::modes::DecimalMode;
 use super::{literals, numeric, temporal};
 
 /// Reads the values of one column. It has the column's final schema, because each value that is a struct
@@ -19,11 +18,6 @@ impl Codec {
     /// The value of PostgreSQL's text; `None` if the schema cannot represent it.
     pub fn read(&self, text: &str) -> Option<Value> {
         read(&self.form, &self.schema, text)
-    }
-
-    /// Whether [`Codec::read`] has no value for some texts: NaN, or arrays of several dimensions.
-    pub fn is_partial(&self) -> bool {
-        matches!(self.form, Form::Numeric(DecimalMode::Precise, _) | Form::Array(_))
     }
 
     /// Whether the form loses a part of ordinary values. `type_name` is that of the column.

@@ -56,16 +56,34 @@ impl<'a> Subscriber<'a> {
     ) -> Result<Pipeline<'a>, Failure> {
         let mut found = Vec::new();
         let mut reasons = Vec::new();
+        let mut unread = Vec::new();
         for (name, properties) in sources {
             if text(properties, "connector.class") == SOURCE_CLASS
                 && named.is_none_or(|it| it == name.as_str())
             {
-                match self.pipeline(name, properties).await {
-                    Ok(pipeline) => found.push(pipeline),
+                match self.configuration(properties) {
+                    Ok((options, stages)) => match self.pipeline(name, options, stages).await {
+                        Ok(pipeline) if pipeline.routes.is_empty() => {
+                            reasons.push(format!("source {name}: the sink reads none of its tables"));
+                        }
+                        Ok(pipeline) => found.push(pipeline),
+                        Err(failure) => unread.push(format!("source {name}: {failure}")),
+                    },
                     Err(failure) => reasons.push(format!("source {name}: {failure}")),
                 }
             }
         }
+        // Only its tables tell whether a source feeds the sink.
+        if let [only] = found.as_slice()
+            && !unread.is_empty()
+        {
+            return Err(Failure::fatal(format!(
+                "a source that cannot be read may also feed the sink ({}); --source {} verifies the other one",
+                unread.join("; "),
+                only.source
+            )));
+        }
+        reasons.extend(unread);
         if found.len() > 1 {
             let names: Vec<&str> = found.iter().map(|pipeline| pipeline.source.as_str()).collect();
             let names = names.join(", ");
@@ -80,16 +98,25 @@ impl<'a> Subscriber<'a> {
         found.pop().ok_or_else(|| Failure::fatal(reasons.join("; ")))
     }
 
-    async fn pipeline(&mut self, name: &str, properties: &Properties) -> Result<Pipeline<'a>, Failure> {
+    fn configuration(&self, properties: &Properties) -> Result<(Options, Stages), Failure> {
         let settings =
             Settings::new(SETTINGS, properties.clone()).map_err(|mut problems| problems.remove(0))?;
         let options = Options::new(&settings)?;
-        let mut stages = Stages::new(properties, self.transforms)?;
+        let stages = Stages::new(properties, self.transforms)?;
         if !self.target.reads_events() && !stages.unwraps && !self.stages.unwraps {
             return Err(Failure::fatal(
                 "without ExtractNewRecordState, the sink stores events and not a copy",
             ));
         }
+        Ok((options, stages))
+    }
+
+    async fn pipeline(
+        &mut self,
+        name: &str,
+        options: Options,
+        mut stages: Stages,
+    ) -> Result<Pipeline<'a>, Failure> {
         let mut connection = session::open(&options.connection()).await?;
         let inventory = survey::read(&mut connection, &options).await?;
         let mut routes = Vec::new();
@@ -103,9 +130,6 @@ impl<'a> Subscriber<'a> {
             }
         }
         connection.close().await;
-        if routes.is_empty() {
-            return Err(Failure::fatal("the sink reads none of its tables"));
-        }
         routes.sort_by_cached_key(|route| route.table.id());
         Ok(Pipeline { source: name.to_owned(), options, target: self.target, routes })
     }

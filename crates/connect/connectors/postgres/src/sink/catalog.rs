@@ -14,7 +14,9 @@ const COLUMNS: &str = "\
         FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped \
         UNION ALL SELECT name, typbasetype, not_null OR typnotnull, has_default, identity, typtypmod, number \
         FROM columns JOIN pg_type t ON t.oid = type WHERE typtype = 'd') \
-    SELECT name, format_type(type, -1), not_null AND NOT has_default, identity = 'a', not_null, modifier, \
+    SELECT name, format_type(type, -1), not_null AND NOT has_default, identity = 'a', not_null, \
+        CASE WHEN type IN ('money'::regtype, 'money[]'::regtype) THEN scale(0::money::numeric) \
+            ELSE modifier END, \
         (SELECT conname FROM pg_constraint \
          WHERE conrelid = to_regclass($1) AND contype = 'p' AND number = ANY (conkey)) \
     FROM columns JOIN pg_type t ON t.oid = type WHERE typtype <> 'd'";
@@ -41,7 +43,7 @@ pub struct Column {
     /// It is `GENERATED ALWAYS AS IDENTITY`.
     pub is_generated: bool,
     pub is_not_null: bool,
-    /// The length or precision, as PostgreSQL packs it.
+    /// The length or precision, as PostgreSQL packs it. For `money`, the decimals of the currency.
     pub modifier: Option<u32>,
     /// The name of the primary key's constraint, if the column is part of it.
     pub primary_key: Option<String>,

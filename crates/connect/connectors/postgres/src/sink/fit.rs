@@ -34,7 +34,7 @@ impl Limit {
         Some(match column.element_type() {
             "smallint" | "integer" | "bigint" if is_converted => Limit::Scale(0),
             "numeric" => Limit::Scale(column.scale()?),
-            "money" => Limit::Scale(2),
+            "money" => Limit::Scale(column.modifier?.cast_signed()),
             "real" => Limit::Real,
             "double precision" => Limit::Double,
             "date" => Limit::Date,
@@ -75,7 +75,11 @@ impl Limit {
                 text.parse::<f64>().ok().is_none_or(|it| has_digits(text, &it))
             }
             Limit::Real | Limit::Double => true,
-            Limit::Date => !has_nonzero_digit(split_at_clock(text)[1]),
+            Limit::Date => {
+                let [date, clock, _] = split_at_clock(text);
+                // What follows a sign is an offset, as in `2020-01-01+01:00`.
+                date.ends_with(['+', '-']) || !has_nonzero_digit(clock)
+            }
             Limit::Time { digits, has_date, has_offset } => {
                 let [date, clock, offset] = split_at_clock(text);
                 // A duration in ISO 8601 has no clock, and its only point is that of the seconds.
@@ -145,6 +149,7 @@ mod tests {
     #[test]
     fn only_values_that_would_change_exceed_a_limit() {
         let time = Limit::Time { digits: 3, has_date: false, has_offset: false };
+        let dinars = Column { type_name: "money".into(), modifier: Some(3), ..Column::default() };
         for (limit, kept, changed) in [
             (Limit::Scale(0), "5.00", "2.5"),
             (Limit::Scale(2), "-1.250", "1E-7"),
@@ -152,6 +157,8 @@ mod tests {
             (Limit::Real, "-Infinity", "16777217"),
             (Limit::Double, "0.30000000000000004", "9007199254740993"),
             (Limit::Date, "2020-01-01 00:00:00.000", "2020-01-01T10:00:00Z"),
+            (Limit::Date, "2020-01-01+01:00", "2020-01-01 01:00+01:00"),
+            (Limit::of(&dinars, true).unwrap(), "1.234", "1.2345"),
             (time, "01:02:03.456000Z", "01:02:03.4567"),
             (time, "01:02:03+00", "01:02:03+01"),
             (time, "24:00:00", "2020-01-01 00:00:00"),

@@ -251,3 +251,17 @@ fn the_publication_follows_its_mode_and_a_snapshot_at_each_start_loses_no_delete
         database.drop_slots().await;
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_probe_does_not_advise_a_requested_identity() {
+    run(async {
+        let database =
+            Database::create("requested", "CREATE TABLE notes (id int PRIMARY KEY, body text)").await;
+        let more = [("replica.identity.autoset.values", ".*:FULL")];
+        let context = context(None);
+        assert_eq!(PostgresSource::probe(&settings(database.properties(&more)), &context).await, []);
+        let warnings = context.warnings.all().concat();
+        assert!(!warnings.contains("REPLICA IDENTITY"), "{warnings}");
+    });
+}

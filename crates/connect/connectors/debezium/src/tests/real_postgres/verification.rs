@@ -12,6 +12,10 @@ async fn create(name: &str, tables: &str) -> Database {
 
 /// `more` are settings of the source.
 async fn verify(database: &Database, more: &[(&str, &str)]) -> Result<Json, Failure> {
+    verify_sources(database, &[("shop", more)]).await
+}
+
+async fn verify_sources(database: &Database, named: &[(&str, &[(&str, &str)])]) -> Result<Json, Failure> {
     let server = &database.options;
     let url = format!("jdbc:postgresql://{}:{}/{}?user=postgres", server.host, server.port, server.database);
     let pairs = [
@@ -20,13 +24,13 @@ async fn verify(database: &Database, more: &[(&str, &str)]) -> Result<Json, Fail
         ("topics.regex", ".+[.]shop[.].+"),
     ];
     let sink = Settings::of(DebeziumSink::SETTINGS, &pairs).unwrap();
-    let mut source = database.properties(more);
-    source.insert("connector.class".into(), "io.debezium.connector.postgresql.PostgresConnector".into());
-    let action = Action {
-        name: "verify".into(),
-        arguments: json!({"wait_ms": 0}),
-        sources: vec![("shop".into(), source)],
-    };
+    let mut sources = Vec::new();
+    for &(name, more) in named {
+        let mut source = database.properties(more);
+        source.insert("connector.class".into(), "io.debezium.connector.postgresql.PostgresConnector".into());
+        sources.push((name.to_owned(), source));
+    }
+    let action = Action { name: "verify".into(), arguments: json!({"wait_ms": 0}), sources };
     let target = Target::of_debezium_sink(&sink)?;
     let result = crate::verify(&action, &target, sink.properties(), &Plugins::default()).await?;
     Ok(result["tables"].clone())
@@ -125,5 +129,17 @@ fn a_table_without_published_rows_needs_no_copy() {
                 json!([0, 0, []])
             );
         }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_second_source_that_cannot_be_read_is_reported() {
+    run(async {
+        let database = create("verify_second", "CREATE TABLE shop.a (id int PRIMARY KEY)").await;
+        let missing = [("database.dbname", "cdc_missing")];
+        let failure =
+            verify_sources(&database, &[("shop", &[][..]), ("lost", &missing[..])]).await.unwrap_err();
+        assert!(failure.message.contains("source lost") && failure.message.contains("--source shop"));
     });
 }

@@ -65,6 +65,10 @@ impl Evolution<'_> {
                 Some(existing) => self.retype(existing, former, column, schema, &mut changes)?,
                 None => self.add(column, schema, &mut changes),
             }
+            if former.is_none() && !old.is_empty() && self.existing.get(&column.name).is_some() {
+                let name = quote_identifier(&column.name);
+                changes.doubts.push(format!("the new column {name} may have the values of an earlier one"));
+            }
             has_additions |= former.is_none();
             former_key.extend(column.is_key.then_some(former_name));
         }
@@ -107,6 +111,10 @@ impl Evolution<'_> {
             let action = format!("RENAME {} TO {}", quote_identifier(from), quote_identifier(to));
             changes.statements.push(self.alter(&action));
         }
+        // A filter that changes from one column to its neighbour gives the same events as a rename.
+        changes
+            .doubts
+            .push(format!("the column {} may have been replaced and not renamed", quote_identifier(from)));
         changes.removals.push(Removal {
             name: from.into(),
             new_name: Some(to.into()),

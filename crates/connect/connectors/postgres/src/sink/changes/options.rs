@@ -5,9 +5,9 @@ use klamm_connect_api::{Problem, Properties, Setting, Settings};
 
 use super::routing::Routing;
 use super::settings::{
-    ALLOWS_MISSING, BINARY_MODE, DELETES, DRIVER, DROPS, EVOLUTION, EXCLUDED, FORMAT, INCLUDED, INSERT_MODE,
-    KEY_FIELDS, KEY_MODE, OLD_FORMAT, OLD_ZONE, POSTGIS_SCHEMA, QUOTES, SHARED, STATE_TABLE, TRUNCATES, USER,
-    ZONE,
+    ALLOWS_MISSING, AUTO_CREATE, AUTO_EVOLVE, BINARY_MODE, DELETES, DRIVER, DROPS, EVOLUTION, EXCLUDED,
+    FORMAT, INCLUDED, INSERT_MODE, KEY_FIELDS, KEY_MODE, OLD_FORMAT, OLD_ZONE, PK_FIELDS, PK_MODE,
+    POSTGIS_SCHEMA, QUOTES, SHARED, STATE_TABLE, TRUNCATES, USER, ZONE,
 };
 use crate::sink::config::{Class, Config};
 use crate::sink::format::Encoding;
@@ -84,11 +84,47 @@ fn field_for<'a>(entry: &'a str, topic: &str) -> Option<&'a str> {
     }
 }
 
+/// Debezium ignores `pk.mode`, so it applies only to configurations that would otherwise be refused.
+fn uses_pk_mode(settings: &Settings) -> bool {
+    let needs_key = settings.flag(&DELETES) || !settings.is(&INSERT_MODE, "insert");
+    needs_key && settings.is_set(&PK_MODE) && !settings.is_set(&KEY_MODE)
+}
+
+fn key_mode(settings: &Settings) -> Setting {
+    if uses_pk_mode(settings) { PK_MODE } else { KEY_MODE }
+}
+
+fn key_fields(settings: &Settings) -> Setting {
+    if uses_pk_mode(settings) && !settings.is_set(&KEY_FIELDS) { PK_FIELDS } else { KEY_FIELDS }
+}
+
+/// A warning for each setting of Confluent's sink that asks for something else than this sink does.
+pub fn without_effect(settings: &Settings) -> Vec<Problem> {
+    let mut warnings = Vec::new();
+    let evolves = settings.is(&EVOLUTION, "basic");
+    for setting in [AUTO_CREATE, AUTO_EVOLVE] {
+        if settings.is_set(&setting) && settings.flag(&setting) != evolves {
+            let needed = if evolves { "none" } else { "basic" };
+            let message =
+                format!("{} has no effect: this class needs schema.evolution={needed}", setting.name);
+            warnings.push(Problem::new(&setting, message));
+        }
+    }
+    for (setting, used) in [(PK_MODE, key_mode(settings)), (PK_FIELDS, key_fields(settings))] {
+        if settings.is_set(&setting) && settings.text(&setting) != settings.text(&used) {
+            let message = format!("{} has no effect: this class has {}", setting.name, used.name);
+            warnings.push(Problem::new(&setting, message));
+        }
+    }
+    warnings
+}
+
 fn key_replacement(settings: &Settings) -> Option<KeyReplacement> {
-    if settings.is(&KEY_MODE, "kafka") {
+    let mode = key_mode(settings);
+    if settings.is(&mode, "kafka") {
         return Some(KeyReplacement::Coordinates);
     }
-    settings.is(&KEY_MODE, "record_header").then_some(KeyReplacement::Headers)
+    settings.is(&mode, "record_header").then_some(KeyReplacement::Headers)
 }
 
 /// The configuration of the writer, which never changes a table itself.
@@ -121,14 +157,15 @@ pub fn translate(settings: &Settings) -> Result<Settings, Problem> {
     if settings.is_set(&USER) {
         set(&jdbc::USER, settings.text(&USER));
     }
-    if key_replacement(settings).is_some() || settings.is(&KEY_MODE, "record_key") {
+    let mode = key_mode(settings);
+    if key_replacement(settings).is_some() || settings.is(&mode, "record_key") {
         set(&jdbc::PK_MODE, "record_key");
         // Only the tombstones that are meant to delete reach the writer.
         set(&jdbc::DELETES, "true");
     } else {
-        set(&jdbc::PK_MODE, settings.text(&KEY_MODE));
+        set(&jdbc::PK_MODE, settings.text(&mode));
     }
-    set(&jdbc::PK_FIELDS, settings.text(&KEY_FIELDS));
+    set(&jdbc::PK_FIELDS, settings.text(&key_fields(settings)));
     set(&jdbc::AIVEN_QUOTES, settings.text(&QUOTES));
     set(&jdbc::ZONE, settings.text(&zone_setting(settings)));
     Settings::new(jdbc::TABLE, properties).map_err(|mut problems| problems.remove(0))
@@ -139,17 +176,18 @@ fn zone_setting(settings: &Settings) -> Setting {
 }
 
 fn check(settings: &Settings) -> Result<(), Problem> {
-    let has_key_in_deletes = settings.is(&KEY_MODE, "record_key") || settings.is(&KEY_MODE, "record_header");
+    let mode = key_mode(settings);
+    let has_key_in_deletes = settings.is(&mode, "record_key") || settings.is(&mode, "record_header");
     if settings.flag(&DELETES) && !has_key_in_deletes {
         return Err(Problem::new(&KEY_MODE, "delete.enabled=true needs primary.key.mode=record_key"));
     }
-    if !settings.is(&INSERT_MODE, "insert") && settings.is(&KEY_MODE, "none") {
+    if !settings.is(&INSERT_MODE, "insert") && settings.is(&mode, "none") {
         return Err(Problem::new(
             &KEY_MODE,
             "insert.mode upsert and update need a primary.key.mode other than none",
         ));
     }
-    if settings.is(&KEY_MODE, "kafka") && !settings.list(&KEY_FIELDS).is_empty() {
+    if settings.is(&mode, "kafka") && !settings.list(&key_fields(settings)).is_empty() {
         return Err(Problem::new(
             &KEY_FIELDS,
             "primary.key.mode=kafka has fixed columns, and takes no primary.key.fields",
@@ -170,6 +208,21 @@ fn check(settings: &Settings) -> Result<(), Problem> {
 mod tests {
     use super::super::settings::TABLE;
     use super::*;
+
+    #[test]
+    fn confluents_settings_apply_or_have_a_warning() {
+        let common =
+            [("connection.url", ""), ("pk.mode", "record_key"), ("pk.fields", "id"), ("auto.create", "true")];
+        for (mode, evolution, key, warnings) in
+            [("upsert", "basic", ["record_key", "id"], 0), ("insert", "none", ["none", ""], 3)]
+        {
+            let more = [("insert.mode", mode), ("schema.evolution", evolution)];
+            let settings = Settings::of(TABLE, &[&common[..], &more[..]].concat()).unwrap();
+            let translated = translate(&settings).unwrap();
+            assert_eq!([translated.text(&jdbc::PK_MODE), translated.text(&jdbc::PK_FIELDS)], key);
+            assert_eq!(without_effect(&settings).len(), warnings);
+        }
+    }
 
     #[test]
     fn included_fields_of_one_topic_leave_out_those_of_others() {

@@ -57,6 +57,14 @@ pub const STATE_TABLE: Setting = Setting::string("klamm.state.table")
     .default("klamm_sink_state")
     .doc("The table in which the sink keeps what it needs for repeated and late events.");
 
+// People also write these settings of Confluent's sink. They have no rules, because Debezium accepts any value.
+pub const AUTO_CREATE: Setting = Setting::string("auto.create").doc("Use schema.evolution instead.");
+pub const AUTO_EVOLVE: Setting = Setting::string("auto.evolve").doc("Use schema.evolution instead.");
+pub const PK_MODE: Setting =
+    Setting::string("pk.mode").doc("Replaces a missing primary.key.mode if updates or deletes need a key.");
+pub const PK_FIELDS: Setting =
+    Setting::list("pk.fields").doc("Replaces a missing primary.key.fields where pk.mode applies.");
+
 const ONE_CONNECTION: &str = "each task has one connection";
 const DEFAULT_NAMING: &[&str] = &[
     "io.debezium.sink.naming.DefaultCollectionNamingStrategy",
@@ -124,7 +132,8 @@ pub const TABLE: &[Setting] = &[
         .no_effect("a statement has only the last change of each key"),
     Setting::boolean("dialect.postgres.unnest.insert.enabled", false).no_effect("all statements take arrays"),
     Setting::boolean("dialect.sqlserver.identity.insert", false).no_effect("it is for SQL Server"),
-    Setting::string("auto.create").no_effect("this class needs schema.evolution=basic"),
-    Setting::string("auto.evolve").no_effect("this class needs schema.evolution=basic"),
-    Setting::prefix("pk.").no_effect("this class has primary.key.mode and primary.key.fields"),
+    AUTO_CREATE,
+    AUTO_EVOLVE,
+    PK_MODE,
+    PK_FIELDS,
 ];

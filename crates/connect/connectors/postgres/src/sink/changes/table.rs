@@ -335,7 +335,11 @@ impl Table {
         self.state.lock(connection).await?;
         self.set_barrier(event.position.unwrap_or_default(), connection).await?;
         if Columns::load(connection, &self.name).await?.table_exists() {
-            let sql = format!("TRUNCATE {}", self.name);
+            // Tables that inherit from this one keep their rows. A partitioned table refuses ONLY.
+            let sql = "SELECT 1 FROM pg_class WHERE oid = to_regclass($1) AND relkind = 'p'";
+            let is_partitioned = !connection.query_with(sql, &[&*self.name]).await?.rows.is_empty();
+            let only = if is_partitioned { "" } else { "ONLY " };
+            let sql = format!("TRUNCATE {only}{}", self.name);
             connection.query(&sql).await.map_err(|error| refusal(&sql, error))?;
         }
         writer.commit(records).await?;

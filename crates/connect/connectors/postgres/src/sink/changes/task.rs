@@ -6,7 +6,7 @@ use klamm_connect_api::{
 };
 
 use super::applier::Applier;
-use super::options::{Options, translate, writer_config};
+use super::options::{Options, translate, without_effect, writer_config};
 use super::settings::TABLE;
 use crate::connection::Connection;
 use crate::sink::task::PostgresSink;
@@ -29,7 +29,11 @@ impl Connector for DebeziumSink {
     }
 
     fn warnings(settings: &Settings) -> Vec<Problem> {
-        translate(settings).map(|translated| PostgresSink::warnings(&translated)).unwrap_or_default()
+        let mut warnings = without_effect(settings);
+        if let Ok(translated) = translate(settings) {
+            warnings.extend(PostgresSink::warnings(&translated));
+        }
+        warnings
     }
 
     async fn probe(settings: &Settings, context: &Context) -> Vec<Problem> {

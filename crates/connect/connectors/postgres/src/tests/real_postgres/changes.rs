@@ -50,13 +50,24 @@ fn in_other_partition(mut event: SinkRecord) -> SinkRecord {
 
 /// Applies events with a new task.
 async fn apply(database: &Database, events: &[SinkRecord]) -> Result<(), Failure> {
+    apply_with(database, &[], events).await.map(drop)
+}
+
+/// Takes further settings, and returns the warnings.
+async fn apply_with(
+    database: &Database,
+    more: &[(&str, &str)],
+    events: &[SinkRecord],
+) -> Result<String, Failure> {
     let options = &database.options;
     let url =
         format!("jdbc:postgresql://{}:{}/{}?user=postgres", options.host, options.port, options.database);
-    let pairs = [&COPY[..], &[("connection.url", url.as_str())]].concat();
+    let pairs = [&COPY[..], more, &[("connection.url", url.as_str())]].concat();
     let settings = Settings::of(DebeziumSink::SETTINGS, &pairs).unwrap();
-    let mut sink = DebeziumSink::open(&settings, &database.context()).await?;
-    sink.put(events.to_vec()).await
+    let context = database.context();
+    let mut sink = DebeziumSink::open(&settings, &context).await?;
+    sink.put(events.to_vec()).await?;
+    Ok(context.warnings.all().concat())
 }
 
 /// The rows are the expected ones after all events, and after they are repeated from each one on.
@@ -135,4 +146,36 @@ async fn a_renamed_field_keeps_the_column_that_debeziums_sink_has_created() {
     flattened.origin.partition.topic = "p.s.t".into();
     apply(&database, &[flattened]).await.unwrap();
     assert_eq!(database.rows("SELECT * FROM s.t").await, ["1|one"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn truncate_empties_partitions_but_no_inheriting_table() {
+    for (parent, child, count) in
+        [("", "() INHERITS (s.t)", "1"), ("PARTITION BY LIST (id)", "PARTITION OF s.t DEFAULT", "0")]
+    {
+        let tables = format!(
+            "CREATE SCHEMA s; CREATE TABLE s.t (id int PRIMARY KEY) {parent};
+             CREATE TABLE child {child}; INSERT INTO child VALUES (1)"
+        );
+        let mut database = Database::new("inheritance", &tables).await;
+        apply(&database, &[event(1, "t", "")]).await.unwrap();
+        assert_eq!(database.rows("SELECT count(*) FROM child").await, [count]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_column_that_may_have_the_values_of_another_has_a_warning() {
+    let database = Database::new("doubts", "").await;
+    for (lsn, columns, warns) in [
+        (1, "a:TEXT z:TEXT", false),
+        (2, "a:TEXT", false),
+        (3, "a:TEXT z:TEXT", true),
+        (4, "b:TEXT z:TEXT", true),
+    ] {
+        let events = [event(lsn, "c", &format!("*id:INT4:{lsn} {columns}"))];
+        let warnings = apply_with(&database, &[("klamm.drop.columns", "false")], &events).await.unwrap();
+        assert_eq!(warnings.contains("may differ"), warns, "{lsn}");
+    }
 }
