@@ -120,6 +120,11 @@ CASES = {
 
 # The tables that Klamm writes differently on purpose; see docs/connect/postgresql-sink.md.
 DIFFERENT = {
+    # Java's converter loses the sign of -0.0.
+    "numbers": ["t_numbers: i8 smallint, i16 smallint, i32 integer, i64 bigint, f32 real, f64 double precision, d numeric, b boolean",
+                "(,,,,,,,)", "(-128,-32768,-2147483648,-9223372036854775808,-3.4028235e+38,5e-324,-1.28,t)",
+                "(0,0,0,0,-0,1e+300,871122859317602466466238995025326621327.36,f)",
+                "(127,32767,2147483647,9223372036854775807,0.1,0.1,0.00,f)"],
     "old_dates": ["t_old_dates: d date, ts timestamp without time zone", '(0001-01-01,"0001-01-01 00:00:00")',
                   '(1582-10-15,"1582-10-15 00:00:00")'],
     "other_defaults": [r"t_other_defaults: b boolean DEFAULT true, s text DEFAULT 'it''s'::text, y bytea DEFAULT '\x01'::bytea",

@@ -86,7 +86,7 @@ impl Queue {
     /// Removes the selected jobs, except for repairs.
     pub fn stop(&mut self, is_selected: impl Fn(&Job) -> bool) {
         self.jobs.retain(|job| job.is_repair || !is_selected(job));
-        // Nobody would resume after stopping all their snapshots.
+        // No user would resume after stopping all their snapshots.
         self.is_paused &= self.jobs.iter().any(|job| !job.is_repair);
     }
 
