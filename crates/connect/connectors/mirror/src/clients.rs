@@ -4,6 +4,8 @@
 //! `consumer.*`, then `source.consumer.*`; the last value counts. The other clients are configured in the
 //! same way.
 
+mod side;
+
 use std::collections::BTreeMap;
 
 use klamm_client_core::consumer::{OffsetReset, OffsetSpec};
@@ -11,38 +13,9 @@ use klamm_client_core::properties::{self, PropertiesFault};
 use klamm_client_core::{Cluster, Consumer, Producer, Security};
 use klamm_connect_api::{Failure, Problem, Properties, Settings};
 
-use crate::policy::Policy;
-use crate::settings::{ADMIN_TIMEOUT, SOURCE_ALIAS, SYNCS_LOCATION, TARGET_ALIAS, TASK_INDEX};
+pub use side::Side;
 
-/// One of the two clusters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
-    Source,
-    Target,
-}
-
-impl Side {
-    /// The cluster that has the offset syncs.
-    pub fn with_syncs_topic(settings: &Settings) -> Side {
-        if settings.is(&SYNCS_LOCATION, "source") { Side::Source } else { Side::Target }
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Side::Source => "source",
-            Side::Target => "target",
-        }
-    }
-
-    /// The name of the topic of offset syncs, if it is in this cluster.
-    pub fn syncs_topic(self, policy: &Policy) -> String {
-        let other_alias = match self {
-            Side::Source => &policy.target,
-            Side::Target => &policy.source,
-        };
-        policy.syncs_topic(other_alias)
-    }
-}
+use crate::settings::{ADMIN_TIMEOUT, SOURCE_ALIAS, TARGET_ALIAS, TASK_INDEX};
 
 /// A kind of client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

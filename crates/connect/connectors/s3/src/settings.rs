@@ -1,7 +1,14 @@
 //! The settings of the sink.
 
+mod security;
+
 use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{Setting, Settings};
+
+pub use security::{
+    ASSUME_ROLE, ENCRYPTION, EXTERNAL_ID, KMS_KEY, PROVIDER, PROXY_PASSWORD, PROXY_URL, PROXY_USER, ROLE,
+    SESSION_NAME,
+};
 
 pub const BUCKET: Setting =
     Setting::string("s3.bucket.name").required().rule(Rule::NotEmpty).doc("The bucket, which must exist.");
@@ -17,41 +24,6 @@ pub const PART_SIZE: Setting = Setting::int("s3.part.size")
     .default("26214400")
     .at_least(5 << 20)
     .doc("Number of bytes in each part of a large upload.");
-
-pub const ASSUME_ROLE: &str = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
-pub const PROVIDER: Setting = Setting::new("s3.credentials.provider.class", Kind::Class)
-    .supports(&[
-        "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
-        "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
-        "com.amazonaws.auth.EnvironmentVariableCredentialsProvider",
-        "com.amazonaws.auth.WebIdentityTokenCredentialsProvider",
-        "com.amazonaws.auth.profile.ProfileCredentialsProvider",
-        "com.amazonaws.auth.ContainerCredentialsProvider",
-        "com.amazonaws.auth.InstanceProfileCredentialsProvider",
-        "software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider",
-        "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider",
-        "software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider",
-        "software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider",
-        "software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider",
-        ASSUME_ROLE,
-    ])
-    .doc("Where the credentials are from, or that they assume a role.");
-pub const ROLE: Setting =
-    Setting::string("s3.credentials.provider.sts.role.arn").doc("The role that is assumed.");
-pub const SESSION_NAME: Setting =
-    Setting::string("s3.credentials.provider.sts.role.session.name").doc("The name of the role's sessions.");
-pub const EXTERNAL_ID: Setting = Setting::string("s3.credentials.provider.sts.role.external.id")
-    .doc("The external id that the role's trust policy requires.");
-pub const ENCRYPTION: Setting = Setting::string("s3.ssea.name")
-    .default("")
-    .supports(&["", "AES256", "aws:kms", "aws:kms:dsse"])
-    .doc("How S3 encrypts the objects. Without it, the bucket's default applies.");
-pub const KMS_KEY: Setting =
-    Setting::string("s3.sse.kms.key.id").doc("The KMS key that encrypts the objects.");
-pub const PROXY_URL: Setting =
-    Setting::string("s3.proxy.url").doc("The URL of an HTTP proxy for S3 and STS.");
-pub const PROXY_USER: Setting = Setting::string("s3.proxy.user").doc("The user for the proxy.");
-pub const PROXY_PASSWORD: Setting = Setting::password("s3.proxy.password").doc("The password for the proxy.");
 
 pub const JSON: &str = "io.confluent.connect.s3.format.json.JsonFormat";
 pub const BYTES: &str = "io.confluent.connect.s3.format.bytearray.ByteArrayFormat";

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use klamm_connect_api::settings::{Kind, Rule};
 use klamm_connect_api::{
     Failure, Header, Origin, Record, Schema, SchemaAndValue, SchemaCache, Setting, Settings, Struct,
     Transform, Type, Value, Verdict, Warnings,
 };
 
+use super::deletes::{Deletes, MODE, OLD_DELETE_MODE, OLD_DROPS_TOMBSTONES, handling_of_deletes};
 use super::dropped_fields::{self, DroppedFields};
 use super::envelope::{self, AFTER, BEFORE, OPERATION};
 use super::metadata::Metadata;
@@ -15,10 +15,6 @@ use crate::common::Made;
 use crate::common::structs::{self, USES_DEFAULTS};
 use crate::fields::insert::InsertField;
 
-const MODE: Setting = Setting::string("delete.tombstone.handling.mode")
-    .default("tombstone")
-    .rule(Rule::OneOfAnyCase(&["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"]))
-    .doc("Whether a delete is dropped, becomes a tombstone, or is rewritten to the old row with the field __deleted.");
 const ROUTE: Setting =
     Setting::string("route.by.field").default("").doc("A field of the row whose text is the new topic.");
 const FIELDS: Setting = Setting::list("add.fields")
@@ -30,11 +26,6 @@ const HEADERS: Setting =
     Setting::list("add.headers").default("").doc("Fields of the event that are added as headers.");
 const HEADERS_PREFIX: Setting =
     Setting::string("add.headers.prefix").default("__").doc("The beginning of the names of added headers.");
-const OLD_DELETE_MODE: Setting = Setting::string("delete.handling.mode")
-    .rule(Rule::OneOfAnyCase(&["drop", "none", "rewrite"]))
-    .doc("Without delete.tombstone.handling.mode: whether a delete is dropped, has a null value, or is rewritten.");
-const OLD_DROPS_TOMBSTONES: Setting = Setting::new("drop.tombstones", Kind::Boolean)
-    .doc("Where delete.handling.mode applies: whether tombstones are dropped.");
 pub const SETTINGS: &[Setting] = &[
     MODE,
     ROUTE,
@@ -54,15 +45,6 @@ const PURPOSE: &str = "extracting the row";
 /// The last argument of `structs::copied` if nulls stay null.
 const WITHOUT_DEFAULTS: bool = false;
 
-/// What a delete becomes.
-#[derive(Clone, Copy, PartialEq)]
-enum Deletes {
-    Dropped,
-    NullWithSchema,
-    NullWithoutSchema,
-    OldRow,
-}
-
 struct ExtractNewRecordState {
     deletes: Deletes,
     keeps_tombstones: bool,
@@ -80,31 +62,6 @@ struct ExtractNewRecordState {
     /// The schema of a row with the added fields, by the schema of the envelope and then by that of the row.
     schemas: SchemaCache<SchemaCache<Schema>>,
     warnings: Warnings,
-}
-
-/// Returns what a delete becomes, and whether tombstones are kept.
-///
-/// The two older settings mean what they did up to Debezium 3.1. But `drop.tombstones` alone has no effect, as
-/// in later versions: its older meaning would drop the deletes of a working copy.
-fn handling_of_deletes(settings: &Settings) -> (Deletes, bool) {
-    if settings.is_set(&OLD_DELETE_MODE) && !settings.is_set(&MODE) {
-        let deletes = match settings.text(&OLD_DELETE_MODE).to_ascii_lowercase().as_str() {
-            "none" => Deletes::NullWithSchema,
-            "rewrite" => Deletes::OldRow,
-            _ => Deletes::Dropped,
-        };
-        return (deletes, settings.is(&OLD_DROPS_TOMBSTONES, "false"));
-    }
-    if settings.is_set(&OLD_DROPS_TOMBSTONES) {
-        tracing::warn!("drop.tombstones has no effect here; delete.tombstone.handling.mode decides");
-    }
-    let deletes = match settings.text(&MODE).to_ascii_lowercase().as_str() {
-        "drop" => Deletes::Dropped,
-        "tombstone" => Deletes::NullWithSchema,
-        "delete-to-tombstone" => Deletes::NullWithoutSchema,
-        _ => Deletes::OldRow,
-    };
-    (deletes, settings.is(&MODE, "rewrite-with-tombstone"))
 }
 
 pub fn make(settings: &Settings) -> Made {

@@ -14,6 +14,7 @@ use tracing::warn;
 use super::followed::FollowedFile;
 use super::lines::Line;
 use super::location::Location;
+use super::offset::{CHECKSUM, FILENAME, POSITION, check_change, parse_position};
 use super::standard_input::{SharedInput, standard_input};
 use crate::clock::now_ms;
 
@@ -30,9 +31,6 @@ const INVALID_TEXT: Setting =
         "Whether a line of the file that is not UTF-8 stops the task, or gets U+FFFD for its invalid bytes.",
     );
 
-const FILENAME: &str = "filename";
-const POSITION: &str = "position";
-const CHECKSUM: &str = "checksum";
 /// A poll ends when its lines have this size.
 const BATCH_BYTES: usize = 4 << 20;
 /// Time between two reads at the end of a file.
@@ -224,32 +222,7 @@ impl Records {
     }
 }
 
-fn parse_position(value: &Value) -> Result<u64, Failure> {
-    match value.as_i64() {
-        Some(position) if position >= 0 => Ok(position.cast_unsigned()),
-        _ => Err(Failure::fatal(format!(
-            "the stored offset {value} is not a position; stop the connector and alter it"
-        ))),
-    }
-}
-
 /// The source partition. As in Java, it has the setting's text as the file's name, not the resolved path.
 fn partition(settings: &Settings) -> Fields {
     Fields::default().with(FILENAME, settings.optional(&FILE))
-}
-
-/// Checks a change of the offsets, and fails with Kafka's message. Any offset may be removed, also one of a
-/// malformed partition.
-fn check_change(change: &SourceOffset) -> Result<(), &'static str> {
-    let Some(offset) = &change.offset else { return Ok(()) };
-    let position =
-        offset.get(POSITION).ok_or("Offset objects should either be null or contain the key 'position'")?;
-    match position.as_i64() {
-        None => Err("The value for the 'position' key in the offset is expected to be a Long value"),
-        Some(..0) => Err("The value for the 'position' key in the offset should be a non-negative value"),
-        Some(_) if change.partition.get(FILENAME).is_none() => {
-            Err("Partition objects should contain the key 'filename'")
-        }
-        Some(_) => Ok(()),
-    }
 }

@@ -15,6 +15,7 @@ use super::key::key_text;
 use super::options::{IdSource, Options, Routing, Types};
 use super::outcome::Operation;
 use super::unchanged::without_fields;
+use super::version::version;
 
 /// The server refuses a whole request for one id that is empty or longer.
 const ID_BYTES_MAX: usize = 512;
@@ -237,25 +238,4 @@ fn id<'a>(record: &'a Record, origin: &Origin, ids: IdSource) -> Result<Option<C
             Err(Unfit::Malformed(format!("an id must have 1 to {ID_BYTES_MAX} bytes, but has {length}")))
         }
     }
-}
-
-/// The external version of a record's document: its offset, or the value of `external.version.header`.
-fn version(record: &Record, origin: &Origin, options: &Options) -> Result<i64, Failure> {
-    let Some(name) = &options.version_header else { return Ok(origin.offset) };
-    match integer_header(record, name) {
-        Some(version) if version >= 0 => Ok(version),
-        _ => Err(Failure::bad_record(format!(
-            "the header {name} is missing, or is not an integer of at least 0"
-        ))),
-    }
-}
-
-/// The value of the last header with this name, if it is an integer or the text of one.
-fn integer_header(record: &Record, name: &str) -> Option<i64> {
-    let header = record.headers.iter().rfind(|header| *header.key == *name)?;
-    let value = &header.value.value;
-    if let Some(number) = value.as_i64() {
-        return Some(number);
-    }
-    value.as_str()?.parse().ok()
 }

@@ -3,10 +3,10 @@
 //! - `sink`: the connector; `writer`: a task; `refusals`: the records that it cannot write
 //! - `aiven`, `confluent`: the settings of each class; `settings`: those of both; `options`: their meaning
 //! - `action`: a record as lines of a bulk request; `document`: its value as JSON
-//! - `key`: its id; `types`: its dates, times and decimals
+//! - `key`: its id; `version`: its version; `types`: its dates, times and decimals
 //! - `change`: Debezium's events; `unchanged`: their placeholders; `truncate`: empties an index
 //! - `sender`: bulk requests; `unconfirmed`: tells repeated records from lost ones; `stored`: reads documents
-//! - `index`: names and creation of indices; `mapping`: their field types
+//! - `index`: names and creation of indices; `mapping`: their field types; `topics`: the index of each topic
 //! - `bulk`: what to send next; `outcome`: what a response says; `retries`: pauses between attempts
 //! - `cluster`: requests to the servers
 
@@ -30,10 +30,12 @@ mod sink;
 mod stored;
 #[cfg(test)]
 mod tests;
+mod topics;
 mod truncate;
 mod types;
 mod unchanged;
 mod unconfirmed;
+mod version;
 mod writer;
 
 pub use aiven::{Aiven, Aiven3};

@@ -1,31 +1,25 @@
 //! A task of a search sink. When [`Writer::put`] returns, the server has all its records.
 
-use std::cell::Cell;
-use std::collections::hash_map::Entry;
-use std::collections::{BTreeSet, HashMap};
-use std::rc::Rc;
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
 use klamm_connect_api::{Context, Failure, LocalFuture, Origin, Record, SinkRecord, TopicPartition};
 
-use super::action::{Actions, Address, Target, Unfit, write_item};
+use super::action::{Actions, Address, Unfit, write_item};
 use super::bulk::Item;
 use super::change::{self, Change};
 use super::cluster::Servers;
-use super::index::{Index, Need, name_of};
+use super::index::{Index, Need};
 use super::options::{IdSource, OnNull, Options, Types};
 use super::outcome::Outcome;
 use super::sender::Sender;
+use super::topics::{Prepared, TopicState, Topics};
 use super::{stored, truncate};
-
-/// Maximum number of topics whose targets are kept. A transform may make a topic for each day.
-const TOPICS_MAX: usize = 10_000;
 
 pub struct Writer {
     options: Options,
     servers: Servers,
     actions: Actions,
-    topics: HashMap<Arc<str>, Rc<TopicState>>,
+    topics: Topics,
     assigned: BTreeSet<TopicPartition>,
     context: Context,
     /// Whether the next tombstone that is ignored causes a warning.
@@ -35,25 +29,12 @@ pub struct Writer {
     pub sender: Sender,
 }
 
-struct TopicState {
-    target: Target,
-    prepared: Cell<Prepared>,
-}
-
-/// For what an index is known to be ready. Each variant includes those before it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd)]
-enum Prepared {
-    Nothing,
-    Deletes,
-    Documents,
-}
-
 impl Writer {
     pub fn new(options: Options, context: &Context) -> Result<Writer, Failure> {
         Ok(Writer {
             servers: Servers::new(&options.connection, context.task.unwrap_or_default())?,
             actions: Actions::new(&options, context.warnings.clone()),
-            topics: HashMap::new(),
+            topics: Topics::default(),
             assigned: BTreeSet::new(),
             context: context.clone(),
             warns_of_tombstone: options.has_default_on_null,
@@ -110,7 +91,7 @@ impl Writer {
 
     /// Adds the item of a record, or reports why it has none.
     async fn add(&mut self, mut record: Record, origin: Origin) -> Result<(), Failure> {
-        let topic = match self.topic_state(&record.topic) {
+        let topic = match self.topics.state(&record.topic, &self.options) {
             Ok(topic) => topic,
             Err(failure) => return self.context.reject(&origin, failure).await,
         };
@@ -228,25 +209,5 @@ impl Writer {
             topic.prepared.set(needed);
         }
         Ok(())
-    }
-
-    /// Returns the state of a topic, and adds it if it is new. Forgetting a state is harmless: its index is
-    /// only checked again.
-    fn topic_state(&mut self, topic: &Arc<str>) -> Result<Rc<TopicState>, Failure> {
-        if self.topics.len() >= TOPICS_MAX {
-            self.topics.clear();
-        }
-        match self.topics.entry(topic.clone()) {
-            Entry::Occupied(entry) => Ok(entry.get().clone()),
-            Entry::Vacant(entry) => {
-                let target = Target {
-                    index: name_of(topic, &self.options.destination)?,
-                    ids: self.options.ids_of(topic),
-                    ignores_schema: self.options.ignores_schema.contains(topic),
-                };
-                let state = TopicState { target, prepared: Cell::new(Prepared::Nothing) };
-                Ok(entry.insert(Rc::new(state)).clone())
-            }
-        }
     }
 }

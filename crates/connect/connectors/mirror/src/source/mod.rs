@@ -2,7 +2,8 @@
 //!
 //! - `selection`: which topics, settings and ACLs are copied
 //! - `plan`: the connector's periodic work; `topics`: its requests; `readiness`: which copies get records
-//! - `task`: reads the source cluster; `copier`: the records and offsets of one partition
+//! - `task`: the worker's calls; `options`: a task's settings; `start`: its first offsets
+//! - `reading`: its records and losses; `copier`: the records and offsets of one partition
 //! - `deliveries`: the receipts of all partitions; `syncs`: which offset syncs of one are safe; `meter`: its metrics
 //! - `background`: writes the syncs, and publishes the metrics
 
@@ -10,11 +11,14 @@ mod background;
 pub mod copier;
 pub mod deliveries;
 mod meter;
+mod options;
 mod plan;
 mod readiness;
+mod reading;
 pub mod selection;
+mod start;
 pub mod syncs;
 mod task;
 mod topics;
 
-pub use task::MirrorSource;
+pub use reading::MirrorSource;
