@@ -1,4 +1,4 @@
-//! The work of a source task that must not hold up its records, or wait for them: offset syncs and metrics.
+//! The work of a source task that must not hold up its records, or wait for them: syncs, metrics and warnings.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,12 +7,13 @@ use klamm_base::lock::Mutex;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec};
 use klamm_client_core::producer::RecordRef;
 use klamm_client_core::{ClientFault, Cluster, Consumer, Producer};
-use klamm_connect_api::{Failure, Settings, TopicPartition};
+use klamm_connect_api::{Failure, Settings, TopicPartition, Warnings};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::deliveries::{Deliveries, Ends, SurveyScope};
+use super::outage;
 use crate::clients::{self, Side};
 use crate::described::{DescribedTopics, topics_of};
 use crate::formats::OffsetSync;
@@ -65,6 +66,7 @@ impl Background {
         settings: &Settings,
         consumer: &Consumer,
         deliveries: &Arc<Mutex<Deliveries>>,
+        warnings: &Warnings,
     ) -> Result<Background, Failure> {
         let cluster = consumer.cluster().with_own_connections();
         let originals = Originals { cluster, isolation: consumer.options().isolation_level };
@@ -73,6 +75,10 @@ impl Background {
         let mut publishers = JoinSet::new();
         publishers.spawn(publish_metrics(deliveries.clone()));
         publishers.spawn(follow_ends(deliveries.clone(), originals.clone()));
+        let first_topic = deliveries.lock().partitions.first().map(|state| state.partition.topic.to_string());
+        if let Some(topic) = first_topic {
+            publishers.spawn(outage::watch(originals.cluster.clone(), topic, warnings.clone()));
+        }
         if settings.flag(&EMITS_SYNCS) {
             let side = Side::with_syncs_topic(settings);
             let producer_role = format!("offset-syncs-{}-producer", side.name());

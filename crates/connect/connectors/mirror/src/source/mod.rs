@@ -5,13 +5,14 @@
 //! - `task`: the worker's calls; `options`: a task's settings; `start`: its first offsets
 //! - `reading`: its records and losses; `copier`: the records and offsets of one partition
 //! - `deliveries`: the receipts of all partitions; `syncs`: which offset syncs of one are safe; `meter`: its metrics
-//! - `background`: writes the syncs, and publishes the metrics
+//! - `background`: writes the syncs, and publishes the metrics; `outage`: warns of a lost source cluster
 
 mod background;
 pub mod copier;
 pub mod deliveries;
 mod meter;
 mod options;
+mod outage;
 mod plan;
 mod readiness;
 mod reading;

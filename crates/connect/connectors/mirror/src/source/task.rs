@@ -81,7 +81,7 @@ impl Connector for MirrorSource {
         let deliveries =
             Arc::new(Mutex::new(Deliveries::new(&partitions, &policy, handling, &context.metrics)));
         let mut task = MirrorSource {
-            background: Background::start(settings, &consumer, &deliveries).await?,
+            background: Background::start(settings, &consumer, &deliveries, &context.warnings).await?,
             consumer,
             copiers,
             shared: Shared::new(lag_max),
