@@ -45,7 +45,9 @@ pub fn validate(
                 if !probed.is_empty() {
                     return Ok(validation::validate(&config, probed));
                 }
-                let messages = [validation::warnings_of(&config), warnings.all()].concat();
+                let messages =
+                    [validation::warnings_of(&config), warnings.all(), validation.likely_mistakes.clone()]
+                        .concat();
                 validation.warnings = shown(&messages, &config.secrets);
             }
             Ok(validation)

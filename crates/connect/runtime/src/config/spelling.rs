@@ -14,10 +14,8 @@ pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> 
     if name == OFFSET_TOPIC.name {
         return None;
     }
-    // JSON has no comments, so people disable a setting with a mark such as `_` or `#`. "Correcting" that name
-    // would enable it.
-    let is_mark = |letter: char| letter.is_ascii_punctuation() && letter != '.';
-    if name.starts_with(is_mark) || name.ends_with('_') {
+    // "Correcting" such a name would enable the setting.
+    if is_disabled(name) {
         return None;
     }
     for edits in 0..=1 {
@@ -31,6 +29,12 @@ pub fn meant_setting(table: &[Setting], properties: &Properties, name: &str) -> 
         }
     }
     None
+}
+
+/// JSON has no comments, so people disable a setting with a mark such as `_` or `#`.
+pub fn is_disabled(name: &str) -> bool {
+    let is_mark = |letter: char| letter.is_ascii_punctuation() && letter != '.';
+    name.starts_with(is_mark) || name.ends_with('_')
 }
 
 fn may_be_suggested(table: &[Setting], row: &Setting) -> bool {

@@ -10,7 +10,7 @@ use crate::config::common::{CONNECTOR_CLASS, TASK_CLASS, TOPICS, TOPICS_REGEX};
 use crate::config::connector::{ConnectorConfig, Placeholders, is_password};
 use crate::config::providers::PROVIDERS;
 use crate::config::secrets::HIDDEN;
-use crate::config::spelling::meant_setting;
+use crate::config::spelling::{is_disabled, meant_setting};
 use crate::config::topic_creation::prefixed;
 
 /// Properties that other parts of the validation check.
@@ -65,6 +65,7 @@ impl<'a> Checker<'a> {
         for remark in remarks(table, properties) {
             let is_unknown = Setting::find(table, &remark.name).is_none();
             let meant = if is_unknown { meant_setting(table, properties, &remark.name) } else { None };
+            let is_mistake = is_unknown && !is_disabled(&remark.name);
             let mut remark = prefixed(prefix, remark);
             if let Some(meant) = meant {
                 let name = remark.name.clone();
@@ -77,6 +78,9 @@ impl<'a> Checker<'a> {
             } else if is_unknown && let Some(meant) = as_override(&remark.name, self.config.kind()) {
                 // It is no error, because such configurations run in Java.
                 remark.message += &format!("; did you mean {meant}?");
+            }
+            if is_mistake {
+                self.report.likely_mistakes.push(remark.message.clone());
             }
             self.report.remarks.push(remark);
         }
@@ -124,6 +128,7 @@ impl<'a> Checker<'a> {
 
     pub fn remark(&mut self, name: &str, reason: &str) {
         let message = format!("{name} has no effect: {reason}");
+        self.report.likely_mistakes.push(message.clone());
         self.report.remarks.push(Problem { name: name.to_owned(), message });
     }
 

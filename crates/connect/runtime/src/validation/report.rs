@@ -73,6 +73,8 @@ pub struct Validation {
     pub warnings: Vec<String>,
     /// The settings without effect.
     pub remarks: Vec<Problem>,
+    /// The messages of those remarks that point to a mistake: a setting is unknown, or needs another one.
+    pub likely_mistakes: Vec<String>,
     /// The unknown settings that are very close to known ones. They are errors only in a new configuration.
     pub misspellings: Vec<Problem>,
 }

@@ -178,7 +178,7 @@ pub(super) fn add_converters(checker: &mut Checker<'_>) {
         let prefix = format!("{}.", choice.setting);
         let mut has_valid_settings = true;
         if choice.is_default {
-            let reason = format!("the connector does not set {}", choice.setting);
+            let reason = format!("it needs {} in the connector too", choice.setting);
             for name in config.settings.with_prefix(&prefix).keys().filter(|name| *name != VERSION.name) {
                 checker.remark(&format!("{prefix}{name}"), &reason);
             }

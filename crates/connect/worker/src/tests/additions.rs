@@ -29,6 +29,23 @@ fn warnings_have_no_secrets_and_are_only_sent_on_request() {
 }
 
 #[test]
+fn a_validation_warns_of_ignored_settings_unless_they_are_marked() {
+    with_worker(&[], async |client| {
+        let config = json!({
+            "name": "ignoring", "connector.class": "Counter", "colour": "red", "_comment": "none",
+            "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false",
+        });
+        let validation = client.call(&format!("{VALIDATE}?warnings=true"), config, 200).await;
+        let expected = json!([
+            "colour is not a known setting, and has no effect",
+            "key.converter.schemas.enable has no effect: it needs key.converter in the connector too",
+            "value.converter.schemas.enable has no effect: it needs value.converter in the connector too",
+        ]);
+        assert_eq!(validation["warnings"], expected);
+    });
+}
+
+#[test]
 fn an_action_needs_the_right_to_alter_and_its_result_has_no_secret_of_any_source() {
     with_worker(&[], async |client| {
         for (name, pin) in [("acting", "4711"), ("beside", "0815")] {
