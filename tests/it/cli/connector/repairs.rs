@@ -67,6 +67,8 @@ fn offsets_change_only_after_a_confirmation_and_skip_drops_only_one_record() {
     for (end, cause) in [("5", "--yes"), ("4 --yes", "already"), ("8 --yes", "offsets 5 to 7")] {
         assert!(shell.fails(&format!("connector skip {place} {end}")).contains(cause), "{end}");
     }
+    let refusal = shell.fails(&format!("connector skip {place} 8 --yes"));
+    assert!(refusal.contains(&format!("klamm connector set-offset {place} 9")), "{refusal}");
     assert!(worker.changes().is_empty());
     for (verb, given, stored) in [("skip", 5, 6), ("set-offset", 2, 2)] {
         assert_eq!(shell.run(&format!("connector {verb} {place} {given} --yes")).status, 0);

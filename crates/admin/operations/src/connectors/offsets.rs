@@ -47,7 +47,7 @@ impl SinkPosition {
     }
 
     /// A task can fail before it has written the records before the bad one. They must not be skipped with it.
-    fn check_is_next(&self, committed: &Value) -> Result<()> {
+    fn check_is_next(&self, connector: &str, committed: &Value) -> Result<()> {
         let SinkPosition { topic, partition, offset } = self;
         let next = committed["kafka_offset"].as_u64().unwrap_or(0);
         if next == *offset {
@@ -61,10 +61,15 @@ impl SinkPosition {
         let message = format!(
             "offsets {next} to {last} of {topic}-{partition} are not committed, and would be skipped too"
         );
-        Err(Fault::new(FaultKind::Conflict, message).with_remedy(
+        let command = CommandLine::new("connector set-offset")
+            .operand(connector)
+            .option("topic", [topic])
+            .option("partition", [partition])
+            .option("offset", [offset.saturating_add(1)]);
+        Err(Fault::new(FaultKind::Conflict, message).with_remedy(format!(
             "Check with `klamm record consume` that they have no records that the destination lacks, and then use \
-             `klamm connector set-offset`.",
-        ))
+             `{command}`."
+        )))
     }
 }
 
@@ -105,7 +110,7 @@ impl Stored {
         }
     }
 
-    fn plan(&self, edit: &OffsetEdit) -> Result<Vec<ChangedOffset>> {
+    fn plan(&self, connector: &str, edit: &OffsetEdit) -> Result<Vec<ChangedOffset>> {
         let change = match edit {
             OffsetEdit::Reset => {
                 return Ok(self.offsets.iter().map(|it| replacing(it, Value::Null)).collect());
@@ -119,7 +124,7 @@ impl Stored {
             OffsetEdit::Skip(record) => {
                 let after = json!({"kafka_offset": record.offset.saturating_add(1)});
                 let change = self.change_of(&record.partition_json(), after)?;
-                record.check_is_next(&change.old)?;
+                record.check_is_next(connector, &change.old)?;
                 change
             }
         };
@@ -183,7 +188,7 @@ impl ConnectorChange for AlterOffsets {
                 let fault = Fault::new(FaultKind::Conflict, format_args!("connector {name} is not stopped"));
                 return Err(fault.with_remedy("Use `klamm connector stop` before, and `resume` afterwards."));
             }
-            let mut offsets = stored.plan(&self.edit)?;
+            let mut offsets = stored.plan(&name, &self.edit)?;
             let mut warnings = vec![stored.consequence(&self.edit).to_owned()];
             if offsets.iter().any(|change| change.old.is_null() && !change.new.is_null()) {
                 warnings.push("this partition has no offset yet; check its spelling".to_owned());

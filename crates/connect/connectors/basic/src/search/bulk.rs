@@ -65,6 +65,11 @@ impl Bulk {
         self.pending.push_back(item);
     }
 
+    /// The indices of the records whose items are not settled.
+    pub fn pending_records(&self) -> impl Iterator<Item = usize> {
+        self.pending.iter().map(|item| item.record)
+    }
+
     /// The first pending items, and the body with their lines; `None` if all are settled.
     pub fn next_request(&self) -> Option<(Vec<&Item>, Vec<u8>)> {
         let mut items = Vec::new();

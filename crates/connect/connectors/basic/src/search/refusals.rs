@@ -72,6 +72,19 @@ impl Refusals {
         }
     }
 
+    /// Whether [`Refusals::refused`] will stop the record's topic.
+    pub fn stops_topic(&self, ids: IdSource, outcome: &Outcome, options: &Options) -> bool {
+        let behavior = match outcome {
+            Outcome::Malformed(_) => options.on_malformed,
+            Outcome::Conflict(_) if ids == IdSource::Key => options.on_conflict,
+            Outcome::Stop(failure) => return failure.kind == FailureKind::Fatal,
+            _ => return false,
+        };
+        let tolerance = self.context.properties.get("errors.tolerance");
+        let is_tolerated = tolerance.is_some_and(|value| value.trim().eq_ignore_ascii_case("all"));
+        behavior == Behavior::Fail || (behavior == Behavior::Report && !is_tolerated)
+    }
+
     /// Logs the number of conflicts if it has grown, but not too often. Confirmed ones are harmless.
     pub fn warn_about_conflicts(&mut self, options: &Options) {
         let is_due = match self.last_warning {

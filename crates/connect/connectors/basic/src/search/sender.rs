@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-use klamm_connect_api::{Context, Failure, Origin};
+use klamm_connect_api::{Context, Failure, Origin, SinkOffset, SinkOffsets};
 use klamm_http::Method;
 
 use super::bulk::{Bulk, Item};
@@ -22,6 +22,7 @@ pub struct Sender {
     records: Vec<Pending>,
     pub refusals: Refusals,
     pub unconfirmed: Unconfirmed,
+    context: Context,
 }
 
 /// The record of an item that is not sent yet.
@@ -41,6 +42,7 @@ impl Sender {
             records: Vec::new(),
             refusals: Refusals::new(context),
             unconfirmed: Unconfirmed::default(),
+            context: context.clone(),
         }
     }
 
@@ -85,6 +87,11 @@ impl Sender {
                     malformed.insert(index);
                 }
                 let record = &records[index];
+                if self.refusals.stops_topic(record.ids, &outcome, options) {
+                    let unwritten: HashSet<usize> =
+                        bulk.pending_records().chain(higher_versions.keys().copied()).collect();
+                    self.commit_before(&record.origin, &records, &unwritten).await;
+                }
                 self.refusals.refused(&record.origin, record.ids, outcome, options).await?;
             }
             if settled.has_progress {
@@ -106,6 +113,24 @@ impl Sender {
             }
         }
         Ok(())
+    }
+
+    /// Commits the partition of a refused record up to that record, so that an operator can skip it, or up to an
+    /// earlier one that is unwritten or unconfirmed. The worker allows no commit after the rejection.
+    async fn commit_before(&mut self, refused: &Origin, records: &[Pending], unwritten: &HashSet<usize>) {
+        let mut offset = refused.offset;
+        for (index, record) in records.iter().enumerate() {
+            let must_be_repeated = unwritten.contains(&index) || record.missing.is_some();
+            if must_be_repeated && record.origin.partition == refused.partition {
+                offset = offset.min(record.origin.offset);
+            }
+        }
+        let mut offsets = SinkOffsets::new();
+        offsets.insert(refused.partition.clone(), SinkOffset { offset, metadata: String::new() });
+        self.unconfirmed.hold_back(&mut offsets);
+        if let Err(failure) = self.context.commit(&offsets).await {
+            tracing::warn!("records that were written will be read again: {failure}");
+        }
     }
 }
 

@@ -51,6 +51,25 @@ async fn a_malformed_document_follows_the_setting() {
 }
 
 #[tokio::test]
+async fn only_written_records_are_committed_before_a_refused_one() {
+    let higher = "current version [9] is higher or equal to the one provided [3]";
+    for (first, expected) in [
+        (json!({ "index": { "status": 201 } }), 4),
+        (item(429, "busy", ""), 3),
+        (item(409, "version_conflict_engine_exception", higher), 3),
+    ] {
+        let items = [first, item(400, "mapper_parsing_exception", "failed to parse field [n]")];
+        let server = server_with(move |_| Reply::json(200, json!({ "errors": true, "items": items }))).await;
+        let mut task = Task::start::<Aiven>(&server.url, &[NO_SCHEMA]).await;
+        task.host.skips_bad_records.set(false);
+        let result = task.put([record("t", 3, "a", "n", 1), record("t", 4, "b", "n", "x")]).await;
+        assert_fails(result, FailureKind::BadRecord, "mapper_parsing_exception");
+        let committed: Vec<i64> = task.host.sink_offsets.borrow().values().map(|it| it.offset).collect();
+        assert_eq!(committed, [expected]);
+    }
+}
+
+#[tokio::test]
 async fn conflicts_are_counted_and_only_a_higher_version_can_fail() {
     let conflict = |current: u8| {
         let reason = format!("current version [{current}] is higher or equal to the one provided [5]");
