@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use klamm_client_core::runtime::now_ms;
 use klamm_connect_worker::{LogLevels, LoggerLevel};
 use klamm_process::logging::{self, Level, Levels, parse_level};
+use klamm_process::variables::service_properties;
 
 use crate::debezium_image;
 
@@ -40,7 +41,8 @@ impl Loggers {
         // A variable with `CONNECT_` takes precedence over the same one with `KAFKA_`.
         let variable =
             |name: &str| variables.get(&name.replacen("KAFKA_", "CONNECT_", 1)).or(variables.get(name));
-        let of_debezium = variables.get("LOG_LEVEL").filter(|_| debezium_image::is_used(variables));
+        let own = service_properties(variables, "CONNECT_");
+        let of_debezium = variables.get("LOG_LEVEL").filter(|_| debezium_image::is_used(variables, &own));
         let levels = Levels::of_variables(|name| {
             let fallback = of_debezium.filter(|_| name == "KAFKA_LOG4J_ROOT_LOGLEVEL");
             variable(name).or(fallback).map(String::as_str)

@@ -80,7 +80,7 @@ def without_descriptions(request: Request, response: Response) -> Any:
         given = {f"value of {value['name']}": value["value"] for value in values if f'"{value["name"]}": ' in (request.body or "")}
         return {"name": response.body["name"], "is_counted": response.body["error_count"] == len(errors), **errors, **given}
     return {row["name"]: (row["type"], row["required"], row["default_value"]) for row in response.body
-            if not row["name"].endswith(("plugin.version", "converter.type"))}
+            if not row["name"].endswith(("plugin.version", "converter.type")) and not row["name"].startswith("klamm.")}
 
 
 def common_classes(request: Request, response: Response) -> Any:

@@ -2,15 +2,18 @@
 
 use std::time::Duration;
 
-use klamm_client_core::Cluster;
 use klamm_client_core::admin::nodes::describe_cluster;
+use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::runtime::concurrent::join_all;
+use klamm_client_core::{Cluster, TopicPartition};
 use klamm_config::Properties;
 use tokio::time::{Instant, timeout_at};
 
 use super::client::Connect;
 use super::status::{ConnectorSummary, ConnectorType, text};
 use crate::brokers::ask::{TIME_LIMIT, within};
+use crate::brokers::layout::Layout;
+use crate::brokers::offsets;
 use crate::groups::group::{Group, GroupTopic};
 use crate::{Fault, FaultKind, LocalBoxFuture, Result, groups};
 
@@ -55,6 +58,18 @@ pub fn add<'a>(
             join_all(sinks.iter_mut().map(|sink| sink.read(cluster, deadline)).collect()).await;
         }
     })
+}
+
+/// The offset after the committed records of a partition in the workers' cluster.
+///
+/// # Errors
+/// `cluster` is another one, or the offset cannot be read.
+pub async fn end_offset(connect: &Connect, cluster: &Cluster, id: TopicPartition) -> Result<i64> {
+    let cluster = same_cluster(connect, Ok(cluster)).await?;
+    let layout = Layout::of(cluster, [&id.topic]).await?;
+    let ids = [id];
+    let ends = offsets::find(cluster, &layout, &ids, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await;
+    ends[&ids[0]].clone()
 }
 
 /// The cluster, if it is the one that the workers use. Another one may have a group of the same name.

@@ -30,6 +30,7 @@ pub use client::Connect;
 pub use configure::{CreateConnector, SetConnector};
 pub use control::{DeleteConnector, PauseConnector, RestartConnector, ResumeConnector, StopConnector};
 pub use describe::{Connector, ConnectorOffset, describe};
+pub use lag::end_offset;
 pub use list::{ConnectorQuery, ConnectorSort, all, list};
 pub use offsets::{AlterOffsets, OffsetEdit, SinkPosition, offsets};
 pub use plugins::{Plugin, PluginSetting, plugin_settings, plugins};

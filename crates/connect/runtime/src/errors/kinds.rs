@@ -41,6 +41,9 @@ pub fn produce_failure(fault: &ProduceFault) -> Failure {
             Some(MessageTooLarge) => Failure::bad_record(fault)
                 .remedy("raise the topic's max.message.bytes, or set the producer's compression.type=zstd"),
             Some(InvalidRecord | InvalidTimestamp) => Failure::bad_record(fault),
+            Some(ErrorCode::InvalidTopicException) => request_failure(inner).remedy(
+                "if the name comes from a record, add a RegexRouter that replaces its invalid characters",
+            ),
             _ => request_failure(inner),
         },
         ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),

@@ -149,7 +149,10 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
         }
         Verb::Snapshot(given) => return actions::snapshot(given, &connect, context).await,
         Verb::Verify(given) => return actions::verify(given, &connect, context).await,
-        Verb::SetOffset(given) => (Box::new(given.change()?), given.flags, Action::AlterOffsets),
+        Verb::SetOffset(mut given) => {
+            given.resolve_end(&connect, context).await?;
+            (Box::new(given.change()?), given.flags, Action::AlterOffsets)
+        }
         Verb::Skip(given) => (Box::new(given.change()), given.flags, Action::AlterOffsets),
         Verb::ResetOffsets(Named { name, flags }) => {
             (Box::new(AlterOffsets { name, edit: OffsetEdit::Reset }), flags, Action::AlterOffsets)

@@ -1,10 +1,12 @@
 //! The flags of `klamm connector set-offset` and `skip`.
 
 use clap::Args;
-use klamm_operations::connectors::{AlterOffsets, OffsetEdit, SinkPosition};
+use klamm_client_core::TopicPartition;
+use klamm_operations::connectors::{AlterOffsets, Connect, OffsetEdit, SinkPosition, end_offset};
 use serde_json::Value;
 
 use crate::change::ChangeFlags;
+use crate::context::Context;
 use crate::exit::Exit;
 
 #[derive(Args)]
@@ -17,7 +19,7 @@ pub struct SetOffsetFlags {
     /// With --topic a number; otherwise JSON, as `klamm connector offsets` shows it
     #[arg(long)]
     partition: String,
-    /// With --topic the offset of the next record; otherwise JSON, or null to remove the offset
+    /// With --topic the offset of the next record, or end; otherwise JSON, or null to remove the offset
     #[arg(long)]
     offset: String,
     #[command(flatten)]
@@ -25,6 +27,18 @@ pub struct SetOffsetFlags {
 }
 
 impl SetOffsetFlags {
+    /// Replaces `--offset end` by its number.
+    pub async fn resolve_end(&mut self, connect: &Connect, context: &Context) -> Result<(), Exit> {
+        if self.offset == "end"
+            && let Some(topic) = &self.topic
+            && let Ok(partition) = self.partition.parse()
+        {
+            let id = TopicPartition::new(topic.as_str(), partition);
+            self.offset = end_offset(connect, &context.cluster().await?, id).await?.to_string();
+        }
+        Ok(())
+    }
+
     pub fn change(&self) -> Result<AlterOffsets, Exit> {
         let usage = "--partition and --offset must be numbers with --topic, and JSON objects without it";
         let edit = self.edit().ok_or_else(|| Exit::Usage(usage.to_owned()))?;
