@@ -362,13 +362,16 @@ impl PostgresSource {
         exported: Option<&str>,
     ) -> Result<Phase, Failure> {
         info!("Starting a snapshot for {}", self.options.text(&TOPIC_PREFIX));
-        let snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
+        let mut snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
         // The older changes that follow a repeated snapshot can have values from before DDL. The tables of the
         // earlier attempt reveal that DDL, if it is to be repaired.
         if !self.options.settings.flag(&ON_SCHEMA_CHANGE) {
             self.ledger.forget_tables();
         }
         self.ledger.begin_with(&snapshot.inventory, &self.options);
+        if exported.is_none() && self.options.snapshot_mode != SnapshotMode::InitialOnly {
+            snapshot.expect_backlog(&mut self.ledger).await?;
+        }
         self.metrics.snapshot_running.set(1.0);
         self.metrics.snapshot_completed.set(0.0);
         Ok(Phase::Snapshot(Box::new(SnapshotPhase { snapshot, events: self.new_events() })))

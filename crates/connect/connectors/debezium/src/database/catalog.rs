@@ -27,7 +27,8 @@ const TABLES: &str = "
     ORDER BY n.nspname || '.' || c.relname COLLATE \"C\"";
 
 /// The columns of the table `$1`: name, type, modifier, whether it is NOT NULL, default, place in the key,
-/// whether rows can share the key, and whether it is in the index of the replica identity.
+/// whether rows can share the key, and whether it is in the index of the replica identity. The last result is
+/// the same in all rows: [`Description::unique_keys`] as JSON.
 ///
 /// The key is the primary key, or else the unique index without expressions that JDBC lists first.
 const COLUMNS: &str = "
@@ -41,7 +42,13 @@ const COLUMNS: &str = "
         (SELECT indpred IS NOT NULL OR NOT indisvalid OR NOT indimmediate FROM key),
         EXISTS (SELECT FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid
             WHERE c.oid = $1 AND i.indimmediate AND a.attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])
-                AND CASE c.relreplident WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END)
+                AND CASE c.relreplident WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END),
+        (SELECT json_agg(names) FROM (
+            SELECT json_agg(m.attname) AS names FROM pg_index i JOIN pg_attribute m ON m.attrelid = i.indrelid
+                AND m.attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])
+            WHERE i.indrelid = $1 AND i.indisunique AND i.indisvalid AND i.indimmediate
+                AND i.indexprs IS NULL AND i.indpred IS NULL
+            GROUP BY i.indexrelid HAVING bool_and(m.attnotnull)) unique_keys)
     FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
         LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
     WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";

@@ -1,10 +1,11 @@
 //! Reads a table in the order of its key, a limited number of rows at a time.
 
 use klamm_connect_api::Failure;
-use klamm_connect_postgres::connection::{Connection, Row, quote_identifier, quote_literal};
+use klamm_connect_postgres::connection::{Connection, Row};
 
+use super::order::{Order, configured_columns, key_columns, named_column};
 use super::selection::{Extent, Selection};
-use crate::events::{Events, Table, split_line};
+use crate::events::{Events, split_line};
 use crate::settings::Options;
 use crate::settings::operation::{CHUNK_SIZE, overrides};
 use crate::stream::OwnedRow;
@@ -12,24 +13,6 @@ use crate::tables::{Cursor, Job, TableInfo};
 
 /// Size of the rows after which a chunk ends.
 const CHUNK_BYTES: usize = 8 << 20;
-
-/// The name, type and collation of each column of the index that identifies the rows of the table `$1`. The
-/// replica identity is preferred, because deletes have only its columns.
-const KEY: &str = "
-    WITH key AS (
-        SELECT (i.indkey::int2[])[0:i.indnkeyatts - 1] AS numbers FROM pg_index i
-        WHERE i.indrelid = $1 AND i.indisunique AND i.indisvalid AND i.indexprs IS NULL AND i.indpred IS NULL
-            AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = $1 AND NOT attnotnull
-                AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))
-        ORDER BY i.indisreplident DESC, i.indisprimary DESC, i.indexrelid LIMIT 1)
-    SELECT a.attname, format_type(a.atttypid, a.atttypmod), a.attcollation
-    FROM key, unnest(key.numbers) WITH ORDINALITY AS k(number, place), pg_attribute a
-    WHERE a.attrelid = $1 AND a.attnum = k.number ORDER BY k.place";
-
-/// The same for the column `$2`.
-const COLUMN: &str = "
-    SELECT attname, format_type(atttypid, atttypmod), attcollation FROM pg_attribute
-    WHERE attrelid = $1 AND attname = $2 AND attnum > 0";
 
 /// A row that changes with the name, the columns, the indexes and the publications of the table `$1`. There
 /// is none unless the table has the name `$2`.
@@ -42,10 +25,6 @@ const VERSION: &str = "
 const NO_KEY: &str = "it has no key. Add a primary key, or a unique index on NOT NULL columns, or send the \
                           signal execute-snapshot with a surrogate-key";
 
-pub async fn key_columns(connection: &mut Connection, oid: u32) -> Result<Vec<Row>, Failure> {
-    Ok(connection.query_with(KEY, &[&oid.to_string()]).await?.rows)
-}
-
 /// Begins a transaction in which the table cannot be altered, and returns the version of its definition. The
 /// wait for the lock is short, because the stream waits too.
 pub async fn lock(connection: &mut Connection, info: &TableInfo) -> Result<Row, Failure> {
@@ -56,41 +35,6 @@ pub async fn lock(connection: &mut Connection, info: &TableInfo) -> Result<Row, 
     connection.query(&sql).await?;
     let mut rows = connection.query_with(VERSION, &[&info.oid.to_string(), &name]).await?.rows;
     rows.pop().ok_or_else(|| Failure::transient("another table has taken its name"))
-}
-
-/// The columns that sort the rows.
-#[derive(Default)]
-struct Order {
-    /// Their positions in a row.
-    indexes: Vec<usize>,
-    /// Their names and types in SQL.
-    names: Vec<String>,
-    types: Vec<String>,
-    /// See [`Cursor::order`].
-    text: String,
-}
-
-impl Order {
-    fn new(columns: &[Row], table: &Table) -> Result<Order, Failure> {
-        let mut order = Order::default();
-        for column in columns {
-            let name = column.text(0);
-            let Some(index) = table.relation.columns.iter().position(|known| known.name == name) else {
-                return Err(Failure::fatal(format!("the publication lacks its key column {name}")));
-            };
-            order.indexes.push(index);
-            order.names.push(quote_identifier(name));
-            order.types.push(column.text(1).to_owned());
-            order.text += &format!("{name} {} {};", column.text(1), column.text(2));
-        }
-        Ok(order)
-    }
-
-    fn condition(&self, operator: &str, values: &[String]) -> String {
-        let typed = values.iter().zip(&self.types);
-        let values: Vec<_> = typed.map(|(value, kind)| format!("{}::{kind}", quote_literal(value))).collect();
-        format!(" AND ({}) {operator} ({})", self.names.join(", "), values.join(", "))
-    }
 }
 
 /// All statements with a signal's SQL use the extended protocol, in which the text cannot end the read-only
@@ -132,10 +76,12 @@ impl Chunks {
             selection.source += &format!(" AND ({condition}\n)");
         }
         let mut columns = key_columns(connection, info.oid).await?;
+        if columns.is_empty() && job.surrogate_key.is_none() {
+            columns = configured_columns(connection, options, &selection).await?;
+        }
         let mut key = Order::new(&columns, &selection.table)?.indexes;
         if let Some(name) = &job.surrogate_key {
-            let oid = info.oid.to_string();
-            let found = connection.query_with(COLUMN, &[&oid, name.trim_matches('"')]).await?.rows.pop();
+            let found = named_column(connection, info.oid, name.trim_matches('"')).await?;
             let found = found.ok_or_else(|| Failure::fatal(format!("it lacks the surrogate-key {name}")))?;
             columns.retain(|column| *column != found);
             columns.insert(0, found);
@@ -176,6 +122,10 @@ impl Chunks {
         let (mut rows, has_more) = self.copy(connection, &sql).await?;
         if rows.windows(2).any(|pair| order.indexes.iter().all(|&index| pair[0][index] == pair[1][index])) {
             return Err(Failure::fatal("several rows have the same key; choose a unique surrogate-key"));
+        }
+        // A cursor cannot continue after such a row.
+        if rows.iter().any(|row| order.indexes.iter().any(|&index| row[index].is_none())) {
+            return Err(Failure::fatal("a row has NULL in its key; choose a surrogate-key without NULLs"));
         }
         if !has_more {
             return Ok((rows, None));

@@ -5,10 +5,12 @@
 //! - `snapshot`: copies the tables; `replication`: a stream of frames; `streaming`: batches from it
 //! - [`reread`]: large values that the log lacks; `metrics`: what a task publishes
 //! - `survey`: the inventory of tables; `watcher`: its changes; `selection`: what a snapshot reads of a table
-//! - `copier`, `incremental`, `chunks`: incremental snapshots; [`action`], `signal_topic`: requests for them
+//! - `copier`, `incremental`, `chunks`, `order`: incremental snapshots; [`action`], `signal_topic`: requests for them
+//! - `backlog`: DDL that is newer than the slot's changes; `standbys`: those that the stream waits for
 //! - [`session`]: connections and versions; `status`: warnings; [`clock`]: the time, and random ids
 
 pub mod action;
+mod backlog;
 pub mod catalog;
 mod chunks;
 pub mod clock;
@@ -16,6 +18,7 @@ mod copier;
 mod coverage;
 mod incremental;
 mod metrics;
+mod order;
 pub mod probe;
 pub mod publication;
 mod replication;
@@ -25,6 +28,7 @@ pub mod session;
 mod signal_topic;
 pub mod slot;
 mod snapshot;
+mod standbys;
 mod status;
 mod streaming;
 pub mod survey;

@@ -16,7 +16,7 @@ use crate::settings::supported::SLOT;
 const RELEASE_PAUSE: Duration = Duration::from_millis(20);
 const RELEASE_ATTEMPTS: usize = 150;
 /// The first version whose standbys can keep a copy of a slot.
-const FAILOVER_VERSION: u32 = 17;
+pub const FAILOVER_VERSION: u32 = 17;
 
 const STATE: &str = "
     SELECT plugin, database = current_database(), active_pid, confirmed_flush_lsn, to_jsonb(s) ->> 'wal_status' = 'lost',

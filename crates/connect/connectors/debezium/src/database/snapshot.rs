@@ -11,7 +11,7 @@ use tracing::info;
 use super::catalog::{first_row, snapshot_tables};
 use super::clock::now_ns;
 use super::selection::{Extent, Selection};
-use super::{session, survey};
+use super::{backlog, session, survey};
 use crate::events::{Events, SnapshotRecords, Stamp, Table};
 use crate::offset::{After, Lsn, Offset};
 use crate::settings::operation::{ON_SCHEMA_CHANGE, overrides};
@@ -102,6 +102,13 @@ impl Snapshot {
             options: options.clone(),
             offset,
         })
+    }
+
+    /// Prepares for the older changes of an existing slot, which follow the snapshot.
+    pub async fn expect_backlog(&mut self, ledger: &mut Ledger) -> Result<(), Failure> {
+        let ddl = backlog::recent_ddl(&mut self.connection, &self.options).await?;
+        ledger.expect_backlog(&ddl, &self.inventory, &self.options);
+        Ok(())
     }
 
     /// DDL waits for the snapshot's locks, and all other statements on its table wait behind it. So the

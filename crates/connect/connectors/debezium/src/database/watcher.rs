@@ -4,15 +4,16 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_connect_api::Failure;
-use klamm_connect_postgres::connection::Connection;
+use klamm_connect_api::{Failure, FailureKind};
+use klamm_connect_postgres::connection::{Connection, quote_identifier};
 use tokio::time::Instant;
 
 use super::status::StatusWarnings;
-use super::{publication, survey};
+use super::{publication, standbys, survey};
 use crate::events::Relation;
 use crate::settings::Options;
 use crate::settings::operation::CATALOG_INTERVAL;
+use crate::settings::supported::USER;
 use crate::tables::publishing::Planner;
 use crate::tables::{Inventory, Ledger, Signal};
 
@@ -31,6 +32,7 @@ pub struct Watcher {
     next_statements: Instant,
     about_tables: StatusWarnings,
     about_statements: StatusWarnings,
+    about_standbys: StatusWarnings,
     about_signals: StatusWarnings,
 }
 
@@ -43,6 +45,7 @@ impl Watcher {
             next_statements: Instant::now(),
             about_tables: StatusWarnings::new(&options.warnings),
             about_statements: StatusWarnings::new(&options.warnings),
+            about_standbys: StatusWarnings::new(&options.warnings),
             about_signals: StatusWarnings::new(&options.warnings),
             options,
         }
@@ -75,6 +78,8 @@ impl Watcher {
             self.inventory = survey::read(connection, &self.options).await?;
         }
         ledger.observe(&self.inventory, &self.options);
+        let stall = standbys::stall(connection, &self.options).await?;
+        self.about_standbys.replace(stall.into_iter().collect());
         let planner = Planner::new(&self.inventory, &self.options)?;
         let mut warnings = ledger.warnings(&self.connector);
         warnings.extend(planner.broken_tables());
@@ -91,7 +96,7 @@ impl Watcher {
         let mut warnings: Vec<String> = refusal.into_iter().collect();
         for step in &steps {
             if let Err(failure) = publication::run(connection, step).await {
-                warnings.push(format!("The task will try again, unless the table's owner runs {failure}"));
+                warnings.push(retry_warning(&failure, self.options.text(&USER)));
                 self.next_statements = Instant::now() + RETRY_PAUSE;
             }
         }
@@ -111,5 +116,30 @@ impl Watcher {
             }
         }
         self.about_signals.replace(warnings);
+    }
+}
+
+/// One role must own both the publication and the table, so the table's owner cannot run the statement either.
+fn retry_warning(failure: &Failure, role: &str) -> String {
+    let warning = format!("The task will try again to run {failure}");
+    if failure.kind == FailureKind::Transient {
+        return warning;
+    }
+    format!(
+        "{warning}. Its role must own the publication and the table. For a table of another role, a superuser \
+         runs ALTER TABLE ... OWNER TO {}, and in the same transaction grants the former owner the rights that \
+         it needs on the table and its sequences",
+        quote_identifier(role)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_owner_is_advised_for_a_refusal_but_not_for_a_lock() {
+        assert!(retry_warning(&Failure::fatal("must be owner"), "cdc").contains(r#"OWNER TO "cdc""#));
+        assert!(!retry_warning(&Failure::transient("lock timeout"), "cdc").contains("OWNER"));
     }
 }

@@ -41,6 +41,8 @@ pub struct Description {
     pub types: Vec<TypeInfo>,
     /// Whether the index of the key is partial, invalid or deferrable.
     pub has_weak_index: bool,
+    /// The columns of each index in which no two rows are ever equal, not even within a statement.
+    pub unique_keys: Vec<Vec<String>>,
 }
 
 pub struct CatalogColumn {
@@ -55,10 +57,12 @@ pub struct CatalogColumn {
 impl Description {
     /// Reads the results of the queries `COLUMNS` and `TYPES` in `database::catalog`.
     pub fn new(columns: &[Row], types: &[Row]) -> Description {
+        let unique_keys = columns.first().and_then(|row| serde_json::from_str(row.text(8)).ok());
         Description {
             columns: columns.iter().map(column).collect(),
             types: types.iter().map(type_info).collect(),
             has_weak_index: columns.iter().any(|row| row.is_true(6)),
+            unique_keys: unique_keys.unwrap_or_default(),
         }
     }
 

@@ -16,11 +16,12 @@ pub fn key_columns(
     options: &Options,
 ) -> Result<Vec<Column>, Failure> {
     let mut indexes = configured_indexes(relation, options)?;
-    let mut is_shared = false;
-    if indexes.is_empty() {
+    let is_shared = if indexes.is_empty() {
         indexes = default_indexes(relation, description, options);
-        is_shared = may_be_shared(relation, description, &indexes);
-    }
+        may_be_shared(relation, description, &indexes)
+    } else {
+        !is_unique(relation, description, &indexes)
+    };
     // All columns are visited, so that those of an earlier key lose their warnings.
     for (index, column) in relation.columns.iter().enumerate() {
         let path = relation.path(index);
@@ -45,7 +46,7 @@ pub fn key_columns(
 }
 
 /// The positions of the columns in `message.key.columns`.
-fn configured_indexes(relation: &Relation, options: &Options) -> Result<Vec<usize>, Failure> {
+pub fn configured_indexes(relation: &Relation, options: &Options) -> Result<Vec<usize>, Failure> {
     let mut indexes = Vec::new();
     for pattern in &options.key_columns {
         for index in 0..relation.columns.len() {
@@ -77,12 +78,22 @@ fn identity_indexes(relation: &Relation) -> Vec<usize> {
     (0..relation.columns.len()).filter(|index| relation.columns[*index].is_identity).collect()
 }
 
+fn contains_identity(relation: &Relation, indexes: &[usize]) -> bool {
+    let identity = identity_indexes(relation);
+    !identity.is_empty() && identity.iter().all(|index| indexes.contains(index))
+}
+
+/// Whether an index guarantees that rows always differ in these columns.
+fn is_unique(relation: &Relation, description: &Description, indexes: &[usize]) -> bool {
+    let is_in_key = |name: &String| indexes.iter().any(|&index| relation.columns[index].name == *name);
+    contains_identity(relation, indexes)
+        || description.unique_keys.iter().any(|names| names.iter().all(is_in_key))
+}
+
 /// Whether two rows can have the same key. `indexes` are those of the replica identity or of the catalog's key.
 fn may_be_shared(relation: &Relation, description: &Description, indexes: &[usize]) -> bool {
-    let identity = identity_indexes(relation);
-    let contains_identity = !identity.is_empty() && identity.iter().all(|index| indexes.contains(index));
     let allows_null = description.columns.iter().any(|known| known.key_place.is_some() && !known.is_required);
-    !contains_identity && (description.has_weak_index || allows_null)
+    !contains_identity(relation, indexes) && (description.has_weak_index || allows_null)
 }
 
 /// The positions of the columns of the catalog's key; `None` if there is no key, or if the rows lack one of

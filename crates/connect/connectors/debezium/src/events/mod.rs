@@ -21,5 +21,6 @@ pub use changes::{Events, inspect};
 pub use column::Cell;
 pub use copied::{SnapshotRecords, split_line};
 pub use description::{Description, Relation, RelationColumn};
+pub use key::configured_indexes;
 pub use source::Stamp;
 pub use table::Table;

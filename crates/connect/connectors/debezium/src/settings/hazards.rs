@@ -38,7 +38,8 @@ impl Hazard {
                 "The log lacks unchanged large values, so a record can have a newer one or none"
             }
             Hazard::SharedKey => {
-                "Rows can share a key, because its index is partial, invalid or deferrable, or allows NULL"
+                "Rows can share a key, so a copy can lose some. Its unique index is missing, partial, invalid \
+                 or deferrable, or allows NULL"
             }
             Hazard::KeyOutsideIdentity => {
                 "Deletes have wrong keys, because the replica identity lacks a column"
@@ -74,8 +75,8 @@ impl Hazard {
                  instead, and changes the field's type to string"
             }
             Hazard::SharedKey => {
-                "Give the table a primary key that is not deferrable, or set message.key.columns. \
-                 klamm.key.from.replica.identity=true never uses such an index"
+                "Give the table a primary key that is not deferrable, and use that as the key. message.key.columns \
+                 is only safe with all columns of a unique constraint that is not deferrable, if they are NOT NULL"
             }
             Hazard::KeyOutsideIdentity => {
                 "Set REPLICA IDENTITY FULL for the table, or choose other keys with \

@@ -20,6 +20,7 @@ use tracing::warn;
 use super::definition::{Definition, Effect, hash};
 use super::inventory::{Inventory, TableInfo, some_names};
 use super::queue::{Job, Queue};
+use super::recent::RecentDdl;
 use crate::events::Relation;
 use crate::settings::operation::{NEW_TABLES, ON_SCHEMA_CHANGE, overrides};
 use crate::settings::supported::{SCHEMAS, TABLES};
@@ -202,9 +203,45 @@ impl Ledger {
         was_stale || has_changed
     }
 
+    /// Treats the tables as altered whose older changes may overwrite the rows of a new snapshot.
+    pub fn expect_backlog(&mut self, ddl: &RecentDdl, inventory: &Inventory, options: &Options) {
+        let all_partitions = inventory.partitions();
+        for table in inventory.streamed() {
+            let partitions = all_partitions.get(&table.oid).map(Vec::as_slice).unwrap_or_default();
+            let effect = ddl.effect(table, partitions);
+            if effect != Effect::None {
+                self.repair_or_warn(table, effect == Effect::RemovedRows, options);
+            }
+        }
+    }
+
+    /// Returns whether a snapshot is queued.
+    fn repair_or_warn(&mut self, table: &TableInfo, has_lost_rows: bool, options: &Options) -> bool {
+        let definition = self.known.as_mut().and_then(|known| known.tables.get_mut(&table.id()));
+        let Some(definition) = definition else { return false };
+        let is_repaired = repairs(table, options) && !definition.is_withheld;
+        let truncates = has_lost_rows && is_repaired && may_truncate(table, options);
+        definition.is_stale |= !is_repaired;
+        definition.has_leftovers |= has_lost_rows && !truncates;
+        self.is_known_encoded = false;
+        if is_repaired {
+            self.queue.add(Job::repair(table.oid, truncates));
+        }
+        is_repaired
+    }
+
     /// Compares the stream's description of a table with the catalog's. That finds DDL which was undone
     /// between two checks, and old changes that follow a newer snapshot. Returns whether a snapshot is queued.
     pub fn compare(&mut self, relation: &Relation, inventory: &Inventory, options: &Options) -> bool {
+        // The changes of a replaced table go to the topic of its successor.
+        let successor =
+            inventory.tables.values().find(|it| it.oid > relation.oid && it.has_name_of(relation));
+        let is_queued =
+            successor.is_some_and(|it| inventory.is_sent(it) && self.repair_or_warn(it, true, options));
+        self.compare_definition(relation, inventory, options) || is_queued
+    }
+
+    fn compare_definition(&mut self, relation: &Relation, inventory: &Inventory, options: &Options) -> bool {
         let Some(table) = inventory.streamed_table(relation.oid) else { return false };
         let is_renamed = !table.has_name_of(relation);
         if (!is_renamed && table.has_columns_of(relation)) || !repairs(table, options) {

@@ -2,6 +2,7 @@
 //!
 //! - `inventory`: the tables of the database; [`publishing`]: the statements that publish them
 //! - `definition`: what DDL has done to a table; `ledger`: the known tables, as the offset stores them
+//! - `recent`: the DDL that a slot's older changes would undo
 //! - `signal`: requests of users; `queue`: the incremental snapshots that are not complete
 
 mod definition;
@@ -9,6 +10,7 @@ mod inventory;
 mod ledger;
 pub mod publishing;
 mod queue;
+mod recent;
 mod signal;
 #[cfg(test)]
 mod tests;
@@ -16,4 +18,5 @@ mod tests;
 pub use inventory::{ColumnInfo, Inventory, Publication, TableInfo, some_names};
 pub use ledger::Ledger;
 pub use queue::{Cursor, Job};
+pub use recent::{RecentDdl, Traces};
 pub use signal::{MESSAGE_PREFIX, Signal, matching, request_message};

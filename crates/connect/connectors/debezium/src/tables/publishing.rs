@@ -266,6 +266,16 @@ impl<'a> Planner<'a> {
                 some_names(&missing)
             ));
         }
+        let unlogged = inventory.tables.values().filter(|table| !table.is_logged);
+        let included = unlogged.filter(|table| inventory.lineage(table).any(|it| it.is_captured));
+        let unlogged: Vec<String> = included.map(TableInfo::id).collect();
+        if !unlogged.is_empty() {
+            warnings.push(format!(
+                "The changes of the unlogged tables {} are not captured. Run ALTER TABLE ... SET LOGGED, which \
+                 locks and rewrites a table, or exclude them with the filters if no consumer needs them",
+                some_names(&unlogged)
+            ));
+        }
         if let Some(id) = &self.signal_table
             && !inventory.tables.values().any(|table| table.id() == *id)
         {

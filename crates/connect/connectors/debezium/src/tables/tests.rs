@@ -4,6 +4,7 @@ use klamm_connect_api::{Fields, Settings};
 
 use super::publishing::Planner;
 use super::*;
+use crate::events::Relation;
 use crate::settings::operation::Identity;
 use crate::settings::{Options, SETTINGS};
 
@@ -191,4 +192,21 @@ fn the_warning_about_removed_rows_outlasts_a_restart_and_a_repair() {
     ledger.observe(&inventory(&tables), &options);
     ledger.note_copied("public.t1", &Job::repair(1, false));
     assert!(ledger.warnings("c")[0].contains("consumers keep them"));
+}
+
+#[test]
+fn an_unlogged_table_gives_a_warning_if_the_filters_include_it() {
+    for is_captured in [true, false] {
+        let tables = inventory(&[TableInfo { is_logged: false, is_captured, ..table(1) }]);
+        let warnings = Planner::new(&tables, &options(&[])).expect("valid").omissions();
+        assert_eq!(warnings.concat().contains("unlogged tables public.t1"), is_captured);
+    }
+}
+
+#[test]
+fn changes_of_a_replaced_table_lead_to_a_repair_of_its_successor() {
+    let (tables, options, mut ledger) = (inventory(&[table(2)]), options(&REPAIRS), Ledger::default());
+    ledger.observe(&tables, &options);
+    let dropped = Relation { oid: 1, schema: "public".into(), name: "t2".into(), columns: Vec::new() };
+    assert!(ledger.compare(&dropped, &tables, &options) && ledger.queue.jobs[0].truncates);
 }

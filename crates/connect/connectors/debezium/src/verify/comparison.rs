@@ -25,6 +25,8 @@ const CHUNK_ROWS: usize = 1_000;
 const CHUNK_VALUES: usize = 50_000;
 /// Number of differing rows after which a table is given up. Each further batch of them would take a whole wait.
 const DIFFERENT_MAX: u64 = 50_000;
+const NOT_STREAMING: &str = "the source is not streaming: its first snapshot may still run, or it is stopped. \
+                             Verify again when the sink has caught up";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
@@ -110,13 +112,17 @@ impl<'a> Comparison<'a> {
             examples
                 .extend(self.tally.examples.iter().map(|(key, difference)| example(plan, key, difference)));
         }
+        let mut problems = self.problems.clone();
+        if self.pipeline.is_slot_idle && (self.tally.different > 0 || !problems.is_empty()) {
+            problems.push(NOT_STREAMING.to_owned());
+        }
         json!({
             "table": self.route.table.id(),
             "copy": self.route.copy.as_ref().ok(),
             "rows": self.rows,
             "different": self.tally.different,
             "unverified": self.tally.unverified,
-            "problems": self.problems,
+            "problems": problems,
             "examples": examples,
         })
     }
@@ -128,6 +134,9 @@ impl<'a> Comparison<'a> {
     }
 
     async fn pair(&mut self, sessions: &mut Sessions) -> Result<(), Failure> {
+        if let Some(gap) = self.route.gap {
+            return Err(Failure::fatal(gap));
+        }
         let name = self.route.copy.clone()?;
         if self.pipeline.routes.iter().filter(|route| route.copy.as_ref().ok() == Some(&name)).count() > 1 {
             return Err(Failure::fatal(
@@ -160,7 +169,9 @@ impl<'a> Comparison<'a> {
     async fn scan(&mut self, sessions: &mut Sessions) -> Result<(), Failure> {
         let Some(plan) = &self.plan else { return self.pair(sessions).await };
         if self.tally.different >= DIFFERENT_MAX {
-            return Err(Failure::fatal("too many rows differ, so the rest was not compared"));
+            return Err(Failure::fatal(
+                "too many rows differ, so the rest was not compared; a snapshot may still be on its way",
+            ));
         }
         let limit = chunk_size(plan);
         let mut keys = if self.phase == Phase::Source {

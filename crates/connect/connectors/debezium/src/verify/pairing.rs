@@ -31,7 +31,10 @@ impl Pairing<'_> {
             return Err(Failure::fatal("the source's table no longer exists, or has no columns"));
         }
         if self.copy.columns.is_empty() {
-            return Err(Failure::fatal("the copy does not exist, although the source's table has rows"));
+            return Err(Failure::fatal(
+                "the copy does not exist, although the source's table has rows. If a snapshot is still \
+                 running, or the sink has a lag, wait and verify again",
+            ));
         }
         let copy_name = self.route.copy.clone()?;
         let Some(mut plan) = self.source.keys.iter().find_map(|key| self.plan_with_key(key, &copy_name))

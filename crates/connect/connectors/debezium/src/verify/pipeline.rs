@@ -4,9 +4,10 @@ use klamm_connect_api::{Failure, Pattern, Plugins, Properties, Settings, Value};
 use klamm_connect_postgres::Target;
 
 use super::stages::{Stages, entries, text};
+use crate::database::slot::{self, Slot};
 use crate::database::{row_filter, session, survey};
-use crate::settings::supported::{DATABASE, TOPIC_PREFIX};
-use crate::settings::{Options, SETTINGS};
+use crate::settings::supported::{DATABASE, TABLES, TOPIC_PREFIX};
+use crate::settings::{Options, PublicationMode, SETTINGS, SnapshotMode};
 use crate::tables::{Inventory, TableInfo};
 
 const SOURCE_CLASS: &str = "io.debezium.connector.postgresql.PostgresConnector";
@@ -16,11 +17,15 @@ pub struct Pipeline<'a> {
     pub source: String,
     pub options: Options,
     pub target: &'a Target,
+    /// Whether the slot exists and has no client, as during the first snapshot.
+    pub is_slot_idle: bool,
     pub routes: Vec<Route>,
 }
 
 pub struct Route {
     pub table: TableInfo,
+    /// Why its changes are not captured. Its copy can then only be equal for the moment.
+    pub gap: Option<&'static str>,
     /// The publication's condition for rows.
     pub filter: Option<String>,
     /// After all transforms.
@@ -120,18 +125,20 @@ impl<'a> Subscriber<'a> {
         let mut connection = session::open(&options.connection()).await?;
         let inventory = survey::read(&mut connection, &options).await?;
         let mut routes = Vec::new();
-        for table in inventory.tables.values().filter(|table| is_expected(table, &inventory)) {
+        for table in inventory.tables.values().filter(|table| is_expected(table, &inventory, &options)) {
             let topic = stages.route(&options.table_topic(&table.schema, &table.name))?;
             if self.reads(&topic)? {
                 let topic = self.stages.route(&topic)?;
                 let copy = self.target.table(&topic, &source_block(table, &options));
                 let filter = row_filter(&mut connection, &options, table).await?;
-                routes.push(Route { table: table.clone(), filter, topic, copy });
+                let gap = gap(table, &inventory, &options);
+                routes.push(Route { table: table.clone(), gap, filter, topic, copy });
             }
         }
+        let is_slot_idle = matches!(slot::state(&mut connection, &options).await, Ok(Slot::Free(_)));
         connection.close().await;
         routes.sort_by_cached_key(|route| route.table.id());
-        Ok(Pipeline { source: name.to_owned(), options, target: self.target, routes })
+        Ok(Pipeline { source: name.to_owned(), options, target: self.target, is_slot_idle, routes })
     }
 
     fn reads(&self, topic: &str) -> Result<bool, Failure> {
@@ -142,11 +149,27 @@ impl<'a> Subscriber<'a> {
     }
 }
 
-/// Only a user's own list of tables leaves one out on purpose. Otherwise an unpublished table, such as an
-/// unlogged one, is a gap that the result must show.
-fn is_expected(table: &TableInfo, inventory: &Inventory) -> bool {
-    let has_own_list = inventory.publication.is_some_and(|it| !it.is_for_all && !it.is_managed);
+/// A publication leaves a table out on purpose only if the user maintains it in place of `table.include.list`.
+/// Otherwise an unpublished table is a gap that the result must show.
+fn is_expected(table: &TableInfo, inventory: &Inventory, options: &Options) -> bool {
+    let has_own_list = inventory.publication.is_some_and(|it| !it.is_for_all && !it.is_managed)
+        && options.publication_mode != PublicationMode::Filtered
+        && options.text(&TABLES[0]).is_empty();
     table.is_captured && (inventory.is_sent(table) || !(has_own_list || inventory.is_sent_as_other(table)))
+}
+
+fn gap(table: &TableInfo, inventory: &Inventory, options: &Options) -> Option<&'static str> {
+    if options.snapshot_mode == SnapshotMode::InitialOnly {
+        return None;
+    }
+    if !table.is_logged {
+        return Some("its changes are not captured, because it is unlogged; see the source's status");
+    }
+    let is_unpublished = inventory.publication.is_some() && !inventory.is_sent(table);
+    is_unpublished.then_some(
+        "its changes are not captured, because the publication lacks it. Unless the table was created seconds \
+         ago, the source's status has the remedy",
+    )
 }
 
 /// The fields of `source` that all events of a table have in common.

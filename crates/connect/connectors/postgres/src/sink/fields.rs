@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use klamm_connect_api::{Failure, Schema, Type};
 
+use super::changes::REBUILD;
 use super::config::{Config, KeyMode};
 use super::shape::{RecordShape, Shape};
 
@@ -86,8 +87,9 @@ fn key_fields(
     let prefix = config.class.key_prefix();
     match (&shapes.key, config.key_mode) {
         (Some(Shape::Null), _) => Err(Failure::bad_record(format!(
-            "the record has no key, but {prefix}.mode needs one; give its source a key, or write this topic \
-                 with a connector that has {prefix}.mode=none and only adds rows"
+            "the record has no key, but {prefix}.mode needs one. Write this topic with a connector that has \
+             {prefix}.mode=none and only adds rows, or give its source a key. The old records stay without one, \
+             so a restart is not enough, and the copy of a PostgreSQL table must then be rebuilt; {REBUILD}"
         ))),
         (Some(Shape::Single(schema)), _) => match &config.key_fields[..] {
             [name] => Ok(vec![key_field(name, schema.clone(), Source::WholeKey)]),

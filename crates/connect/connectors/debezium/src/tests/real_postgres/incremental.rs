@@ -195,3 +195,58 @@ fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
         database.drop_slots().await;
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn older_changes_after_a_new_snapshot_are_repaired_or_give_a_warning() {
+    run(async {
+        let repairs = [("klamm.snapshot.on.schema.change", "true"), ("skipped.operations", "none")];
+        for (ddl, expected, warning) in [
+            ("ALTER TABLE items ALTER n TYPE int USING n + 1", "u", "changed the rows of public.items"),
+            ("ALTER TABLE items ALTER id TYPE text USING 'k' || id", "ut", "rows or keys of public.items"),
+        ] {
+            let mut database = Database::create("backlog", ITEMS).await;
+            database.open(&repairs, None).await.expect("a task").source.close().await;
+            database.sql("UPDATE items SET n = 1 WHERE id = 1").await;
+            database.step(ddl).await;
+            let warned = context(None);
+            let mut task = database.open_in(&[], &warned).await.expect("a task");
+            task.until_marker().await;
+            task.until_marker().await;
+            assert!(warned.warnings.all().concat().contains(warning), "{ddl}");
+            task.source.close().await;
+            let mut task = database.open(&repairs, None).await.expect("a task");
+            let mut records = until_copied(&mut task).await;
+            records.retain(|record| record.topic.ends_with("items"));
+            let rows = "r".repeat(60);
+            assert_eq!(operations(&records), format!("{rows}{expected}{rows}"), "{ddl}");
+            task.source.close().await;
+            database.drop_slots().await;
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn configured_keys_sort_a_snapshot_and_give_a_warning_unless_they_are_unique() {
+    run(async {
+        let setup = "CREATE TABLE plain AS SELECT 1 a, generate_series(1, 20) b;
+            CREATE TABLE nulls AS SELECT 1 a, NULL::int b; CREATE TABLE pos (a int PRIMARY KEY DEFERRABLE);
+            CREATE TABLE safe (id int PRIMARY KEY DEFERRABLE, a int NOT NULL UNIQUE)";
+        let mut database = Database::create("configured_keys", setup).await;
+        let more = [NO_DATA, SMALL_CHUNKS, ("message.key.columns", "public.[a-z]+:a,b")];
+        let (given, validation) = (settings(database.properties(&more)), context(None));
+        assert!(PostgresSource::probe(&given, &validation).await.is_empty());
+        let warnings = validation.warnings.all().concat();
+        assert!(warnings.contains("public.plain.b, public.pos.a. Give"), "{warnings}");
+        let mut task = database.open(&more, None).await.expect("a task");
+        for (table, is_accepted) in [("public.nulls", false), ("public.plain", true)] {
+            let arguments = json!({ "tables": [table] });
+            let action = Action { name: "snapshot".into(), arguments, sources: Vec::new() };
+            assert_eq!(PostgresSource::act(&action, &given, &context(None)).await.is_ok(), is_accepted);
+        }
+        assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(20));
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}

@@ -143,3 +143,23 @@ fn a_second_source_that_cannot_be_read_is_reported() {
         assert!(failure.message.contains("source lost") && failure.message.contains("--source shop"));
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn uncaptured_tables_and_a_source_that_does_not_stream_are_named() {
+    run(async {
+        let tables = "
+            CREATE UNLOGGED TABLE shop.a (id int PRIMARY KEY); CREATE TABLE shop.b (id int PRIMARY KEY);
+            CREATE TABLE shop.c (id int PRIMARY KEY); INSERT INTO shop.c VALUES (1);
+            CREATE TABLE copy.c (id int PRIMARY KEY); CREATE PUBLICATION dbz_publication FOR TABLE shop.c;";
+        let mut database = create("verify_gaps", tables).await;
+        database.sql("SELECT pg_create_logical_replication_slot('cdc_verify_gaps', 'pgoutput')").await;
+        let tables = verify(&database, &[("publication.autocreate.mode", "filtered")]).await.unwrap();
+        for (index, cause) in
+            ["unlogged", "publication lacks it", "snapshot may still run"].into_iter().enumerate()
+        {
+            assert!(tables[index]["problems"].to_string().contains(cause), "{tables}");
+        }
+        database.drop_slots().await;
+    });
+}

@@ -25,4 +25,5 @@ mod table;
 mod task;
 mod types;
 
+pub(super) use evolution::REBUILD;
 pub use task::DebeziumSink;

@@ -179,3 +179,13 @@ async fn a_column_that_may_have_the_values_of_another_has_a_warning() {
         assert_eq!(warnings.contains("may differ"), warns, "{lsn}");
     }
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_remedy_for_a_missing_key_leads_past_the_old_records() {
+    let database = Database::new("keyless_event", "").await;
+    let mut keyless = event(1, "c", "id:INT4:1");
+    keyless.record.key = SchemaAndValue::NULL;
+    let failure = apply(&database, &[keyless]).await.unwrap_err();
+    assert!(failure.message.contains("has no key") && failure.message.contains("--offset end"), "{failure}");
+}
