@@ -106,6 +106,8 @@ def offsets(shell: Shell, sink: str) -> None:
     assert stored() == [3]
     shell.connector("reset-offsets", sink, "--yes")
     assert stored() == []
+    shell.connector("set-offset", *place, "end")
+    assert stored() == [5]
     shell.connector("set-offset", *place, "2")
     assert stored() == [2]
 

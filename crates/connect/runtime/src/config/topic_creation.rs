@@ -45,7 +45,7 @@ impl TopicCreation {
     /// The settings that are missing or invalid.
     pub fn new(settings: &Settings) -> Result<Option<TopicCreation>, Vec<Problem>> {
         // Connectors often repeat the worker's `topic.creation.enable`, which describes no topic.
-        if settings.with_prefix(PREFIX).keys().all(|name| name == "enable") {
+        if settings.with_prefix(PREFIX).keys().all(|name| matches!(name.as_str(), "enable" | "enabled")) {
             return Ok(None);
         }
         let mut problems = Vec::new();

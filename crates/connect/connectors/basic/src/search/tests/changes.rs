@@ -176,7 +176,7 @@ impl Host for RejectingHost {
     }
 
     fn commit<'a>(&'a self, _: &'a SinkOffsets) -> Attempt<'a> {
-        unreachable!()
+        Box::pin(async { Ok(()) })
     }
 
     fn reject<'a>(&'a self, origin: &'a Origin, cause: Failure) -> Attempt<'a> {

@@ -211,9 +211,12 @@ fn older_changes_after_a_new_snapshot_are_repaired_or_give_a_warning() {
             database.step(ddl).await;
             let warned = context(None);
             let mut task = database.open_in(&[], &warned).await.expect("a task");
-            task.until_marker().await;
-            task.until_marker().await;
-            assert!(warned.warnings.all().concat().contains(warning), "{ddl}");
+            // The snapshot has two markers, and the stream repeats the second.
+            for _ in 0..3 {
+                task.until_marker().await;
+            }
+            let warnings = warned.warnings.all();
+            assert!(warnings.concat().contains(warning), "{ddl}: {warnings:?}");
             task.source.close().await;
             let mut task = database.open(&repairs, None).await.expect("a task");
             let mut records = until_copied(&mut task).await;
