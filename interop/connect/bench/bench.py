@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from connect_workers import JAVA, PATIENCE, Worker, worker_settings
 from nodes import Dev
-from pipelines import Capture, Mirror, Pipeline, Servers, Sink
+from pipelines import Capture, ChangeSink, Mirror, Pipeline, Servers, Sink
 from postgres import Postgres
 from wait import wait_for
 
@@ -34,6 +34,7 @@ CASES = {
     "capture": Case(100_000, lambda servers, name: Capture(servers, name, has_schemas=True)),
     "capture-plain": Case(100_000, lambda servers, name: Capture(servers, name, has_schemas=False)),
     "sink": Case(100_000, Sink),
+    "change-sink": Case(100_000, ChangeSink),
     "mirror": Case(600_000, lambda servers, name: Mirror(servers, name, 100)),
     "mirror-1k": Case(200_000, lambda servers, name: Mirror(servers, name, 1000)),
 }
@@ -77,7 +78,7 @@ class Runner:
 
 def measure(case: str, servers: Servers, home: pathlib.Path, options: argparse.Namespace) -> dict[str, Runner]:
     """Prints a row for each worker."""
-    jars = {"klamm": None, "java": os.environ["CONNECT"]}
+    jars = {"klamm": None, "java": os.environ["CONNECT_CHANGE_SINK" if case == "change-sink" else "CONNECT"]}
     if options.alone or (case == "sink" and not options.jdbc):
         del jars["java"]
     elif case == "sink":

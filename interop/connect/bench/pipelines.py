@@ -114,31 +114,18 @@ class Mirror(ToTopic):
         self.input.write([(str(number), str(number).ljust(self.size, "x")) for number in numbers])
 
 
-class Sink(Pipeline):
-    """Upserts of new rows, from JSON with schemas."""
-
-    FIELDS = (("id", "int64", None), ("customer", "int32", None), ("status", "string", None), ("note", "string", None),
-              ("price", "bytes", "Decimal"), ("paid", "boolean", None), ("created", "int64", "Timestamp"))
-
+class ToTable(Pipeline):
     def __init__(self, servers: Servers, name: str) -> None:
         self.database, self.input = servers.database, Topic(servers.target, name)
         self.database.sql(f"create table {name} ({COLUMNS})")
-        self.config = {
-            "connector.class": "io.aiven.connect.jdbc.JdbcSinkConnector", "topics": name, "insert.mode": "upsert",
-            "pk.mode": "record_value", "pk.fields": "id", "connection.user": "postgres", "connection.password": "unused",
-            "connection.url": f"jdbc:postgresql://127.0.0.1:{self.database.port}/postgres", "value.converter": JSON}
+        self.url = f"jdbc:postgresql://127.0.0.1:{self.database.port}/postgres"
+
+    @abc.abstractmethod
+    def records(self, numbers: range) -> list[tuple[str, str]]:
+        """The keys and values for the rows with these ids."""
 
     def feed(self, numbers: range) -> None:
-        fields = [{"type": kind, "optional": name != "id", "field": name,
-                   **({"name": f"org.apache.kafka.connect.data.{logical}", "version": 1} if logical else {}),
-                   **({"parameters": {"scale": "2"}} if logical == "Decimal" else {})} for name, kind, logical in self.FIELDS]
-        schema = json.dumps({"type": "struct", "fields": fields, "optional": False}, separators=(",", ":"))
-
-        def value(n: int) -> str:
-            return (f'{{"schema":{schema},"payload":{{"id":{n},"customer":{n % 5000},"status":"shipped",'
-                    f'"note":"order {n:032}","price":"AeJA","paid":true,"created":{1_767_225_600_000 + n}}}}}')
-
-        self.input.write([(str(n), value(n)) for n in numbers])
+        self.input.write(self.records(numbers))
         self.first = numbers.start
 
     def has_arrived(self, count: int) -> bool:
@@ -153,3 +140,83 @@ class Sink(Pipeline):
         assert self.rows() == count - self.first
         self.database.sql(f"truncate {self.input.name}")
         self.input.clear()
+
+
+class Sink(ToTable):
+    """Upserts of new rows, from JSON with schemas."""
+
+    FIELDS = (("id", "int64", None), ("customer", "int32", None), ("status", "string", None), ("note", "string", None),
+              ("price", "bytes", "Decimal"), ("paid", "boolean", None), ("created", "int64", "Timestamp"))
+
+    def __init__(self, servers: Servers, name: str) -> None:
+        super().__init__(servers, name)
+        self.config = {
+            "connector.class": "io.aiven.connect.jdbc.JdbcSinkConnector", "topics": name, "insert.mode": "upsert",
+            "pk.mode": "record_value", "pk.fields": "id", "connection.user": "postgres", "connection.password": "unused",
+            "connection.url": self.url, "value.converter": JSON}
+
+    def records(self, numbers: range) -> list[tuple[str, str]]:
+        fields = [{"type": kind, "optional": name != "id", "field": name,
+                   **({"name": f"org.apache.kafka.connect.data.{logical}", "version": 1} if logical else {}),
+                   **({"parameters": {"scale": "2"}} if logical == "Decimal" else {})} for name, kind, logical in self.FIELDS]
+        schema = json.dumps({"type": "struct", "fields": fields, "optional": False}, separators=(",", ":"))
+
+        def value(n: int) -> str:
+            return (f'{{"schema":{schema},"payload":{{"id":{n},"customer":{n % 5000},"status":"shipped",'
+                    f'"note":"order {n:032}","price":"AeJA","paid":true,"created":{1_767_225_600_000 + n}}}}}')
+
+        return [(str(n), value(n)) for n in numbers]
+
+
+def field(name: str, kind: str, is_optional: bool = True) -> dict[str, object]:
+    return {"type": kind, "optional": is_optional, "field": name}
+
+
+def struct(name: str, fields: list[dict[str, object]]) -> dict[str, object]:
+    return {"type": "struct", "fields": fields, "name": name}
+
+
+def compact(value: object) -> str:
+    return json.dumps(value, separators=(",", ":"))
+
+
+class ChangeSink(ToTable):
+    """Upserts of new rows, from change events like those of `Capture`, as JSON with schemas."""
+
+    KEY = struct("shop.public.orders.Key", [field("id", "int64", is_optional=False)])
+    ROW = struct("shop.public.orders.Value", [
+        field("id", "int64", is_optional=False), field("customer", "int32"), field("status", "string"), field("note", "string"),
+        field("price", "bytes") | {"name": "org.apache.kafka.connect.data.Decimal", "version": 1,
+                                   "parameters": {"scale": "2", "connect.decimal.precision": "10"}},
+        field("paid", "boolean"), field("created", "int64") | {"name": "io.debezium.time.MicroTimestamp", "version": 1}])
+    SOURCE = struct("io.debezium.connector.postgresql.Source", [
+        *(field(name, "string") for name in ("version", "connector", "name", "snapshot", "db", "sequence", "schema", "table")),
+        *(field(name, "int64") for name in ("ts_ms", "ts_us", "ts_ns", "txId", "lsn", "xmin"))])
+    BLOCK = struct("event.block", [field("id", "string"), field("total_order", "int64"), field("data_collection_order", "int64")])
+    ENVELOPE = struct("shop.public.orders.Envelope", [
+        field("before", "struct") | ROW, field("after", "struct") | ROW, field("source", "struct", is_optional=False) | SOURCE,
+        field("transaction", "struct") | BLOCK, field("op", "string", is_optional=False),
+        *(field(name, "int64") for name in ("ts_ms", "ts_us", "ts_ns"))])
+
+    def __init__(self, servers: Servers, name: str) -> None:
+        super().__init__(servers, name)
+        self.config = {
+            "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "topics": name, "insert.mode": "upsert",
+            "primary.key.mode": "record_key", "connection.username": "postgres", "connection.password": "unused",
+            "connection.url": self.url, "key.converter": JSON, "value.converter": JSON}
+
+    def records(self, numbers: range) -> list[tuple[str, str]]:
+        key, envelope = compact(self.KEY), compact(self.ENVELOPE)
+        return [(f'{{"schema":{key},"payload":{{"id":{n}}}}}', f'{{"schema":{envelope},"payload":{compact(self.event(n))}}}')
+                for n in numbers]
+
+    @staticmethod
+    def event(n: int) -> dict[str, object]:
+        millis, lsn = 1_767_225_600_000 + n, 30_000_000 + 200 * n
+        times = {"ts_ms": millis, "ts_us": millis * 1000, "ts_ns": millis * 1_000_000}
+        row = {"id": n, "customer": n % 5000, "status": "shipped", "note": f"order {n:032}", "price": "AeJA", "paid": True,
+               "created": millis * 1000}
+        source = {"version": "3.7.1.Final", "connector": "postgresql", "name": "shop", "snapshot": "false", "db": "shop",
+                  "sequence": f'[null,"{lsn}"]', "schema": "public", "table": "orders", **times,
+                  "txId": 1000 + n // 100, "lsn": lsn, "xmin": None}
+        return {"before": None, "after": row, "source": source, "transaction": None, "op": "c", **times}

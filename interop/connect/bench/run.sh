@@ -5,6 +5,7 @@ source "$(dirname "$0")/../../lib/env.sh"
 source "$interop/connect/postgres/server.sh"
 
 export CONNECT=$INTEROP_WORK/connect-bench
+export CONNECT_CHANGE_SINK=$INTEROP_WORK/connect-bench-change-sink
 profile=${RUST_PROFILE:-release}
 
 need_python
@@ -17,4 +18,5 @@ fi
 need_klamm_connect
 need_postgres
 need_jars "$interop/connect/bench/pom.xml" "$CONNECT"
+need_jars "$interop/connect/bench/change-sink/pom.xml" "$CONNECT_CHANGE_SINK"
 POSTGRES_BIN=$postgres_bin PYTHONPATH=$PYTHONPATH:$interop/connect/worker python "$interop/connect/bench/bench.py" "$@"
