@@ -121,7 +121,10 @@ class Round:
         unequal = {table: it for table, it in running.result().items() if it["different"] or it["unverified"] or it["problems"]}
         if unequal:
             for table in unequal.keys() & self.settle().keys():
-                self.judge(table, "WRONG", f"the copy is equal, but verify reports {unequal[table]}")
+                # Events that are repeated after a crash can alter the copy during the comparison, which verify must report.
+                result = self.pipeline.verify([table], PATIENCE)[table] if unequal[table]["problems"] else unequal[table]
+                if result["different"] or result["unverified"] or result["problems"]:
+                    self.judge(table, "WRONG", f"the copy is equal, but verify reports {result}")
 
     def verify_spoilt(self, tables: Tables) -> None:
         filled = {name: rows for name, rows in tables.items() if rows}

@@ -1,5 +1,6 @@
 //! Batches of records from a replication stream.
 
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use klamm_connect_api::{Batch, Failure, Fields, Record};
@@ -29,6 +30,8 @@ pub struct Streaming {
     connection: Connection,
     replication: Replication,
     capture: Capture,
+    /// The stream's last description of each table, by oid.
+    relations: HashMap<u32, Relation>,
     /// `None` without `heartbeat.interval.ms`.
     next_heartbeat: Option<Instant>,
     reread: Reread,
@@ -73,6 +76,7 @@ impl Streaming {
             capture,
             next_heartbeat,
             uncounted_changes: 0,
+            relations: HashMap::new(),
         })
     }
 
@@ -125,6 +129,24 @@ impl Streaming {
             Box::pin(self.watcher.check(&mut self.connection, ledger)).await?;
         }
         self.watcher.apply(&signals, ledger);
+        self.follow_renamed_roots(ledger).await
+    }
+
+    /// PostgreSQL does not describe a partitioned table again after a rename. Its changes would go to the old topic, and its
+    /// snapshot to the new one.
+    async fn follow_renamed_roots(&mut self, ledger: &Ledger) -> Result<(), Failure> {
+        for job in &ledger.queue.jobs {
+            if let Some(table) = self.watcher.inventory.streamed_table(job.oid)
+                && let Some(relation) = self.relations.get_mut(&job.oid)
+                && table.is_partitioned
+                && !table.has_name_of(relation)
+            {
+                relation.schema.clone_from(&table.schema);
+                relation.name.clone_from(&table.name);
+                let renamed = relation.clone();
+                Box::pin(self.describe(renamed)).await?;
+            }
+        }
         Ok(())
     }
 
@@ -165,6 +187,7 @@ impl Streaming {
                 let message = Message::decode(message)?;
                 if let Message::Relation(relation) = &message {
                     self.watcher.compare(relation, ledger);
+                    self.relations.insert(relation.oid, relation.clone());
                 }
                 if let Some(relation) = self.capture.needs_description(&message)? {
                     Box::pin(self.describe(relation)).await?;

@@ -205,10 +205,9 @@ impl Ledger {
 
     /// Treats the tables as altered whose older changes may overwrite the rows of a new snapshot.
     pub fn expect_backlog(&mut self, ddl: &RecentDdl, inventory: &Inventory, options: &Options) {
-        let all_partitions = inventory.partitions();
         for table in inventory.streamed() {
-            let partitions = all_partitions.get(&table.oid).map(Vec::as_slice).unwrap_or_default();
-            let effect = ddl.effect(table, partitions);
+            // A partition that was dropped or detached leaves no trace in its table's part of the catalog.
+            let effect = if table.is_partitioned { Effect::RemovedRows } else { ddl.effect(table) };
             if effect != Effect::None {
                 self.repair_or_warn(table, effect == Effect::RemovedRows, options);
             }

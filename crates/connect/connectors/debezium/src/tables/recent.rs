@@ -20,17 +20,14 @@ pub struct Traces {
 }
 
 impl RecentDdl {
-    pub(super) fn effect(&self, table: &TableInfo, partitions: &[&TableInfo]) -> Effect {
+    pub(super) fn effect(&self, table: &TableInfo) -> Effect {
         let Some(traces) = self.0.get(&table.oid) else { return Effect::None };
         let touches_key =
             |numbers: &[u32]| table.columns.iter().any(|it| it.is_in_key && numbers.contains(&it.number));
         let has_other_keys = traces.has_new_key
             || (traces.is_rewritten && touches_key(&traces.altered_columns))
             || touches_key(&traces.columns_of_altered_types);
-        // The stream has no TRUNCATE of a single partition.
-        let has_lost_partition =
-            partitions.iter().filter_map(|it| self.0.get(&it.oid)).any(|it| it.is_rewritten);
-        if has_other_keys || has_lost_partition || traces.has_new_filter {
+        if has_other_keys || traces.has_new_filter {
             Effect::RemovedRows
         } else if traces.altered_columns.is_empty() && traces.columns_of_altered_types.is_empty() {
             Effect::None

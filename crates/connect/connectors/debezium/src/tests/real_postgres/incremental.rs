@@ -253,3 +253,24 @@ fn configured_keys_sort_a_snapshot_and_give_a_warning_unless_they_are_unique() {
         database.drop_slots().await;
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_changes_of_a_renamed_partitioned_table_follow_its_snapshot() {
+    run(async {
+        let setup = "CREATE TABLE former (id int PRIMARY KEY) PARTITION BY LIST (id);
+                     CREATE TABLE part PARTITION OF former DEFAULT";
+        let mut database = Database::create("renamed_root", setup).await;
+        let more = [("publish.via.partition.root", "true"), ("klamm.catalog.check.interval.ms", "1")];
+        let mut task = database.open(&more, None).await.expect("a task");
+        task.until_marker().await;
+        database.step("INSERT INTO former VALUES (1)").await;
+        task.until_marker().await;
+        database.sql("ALTER TABLE former RENAME TO present").await;
+        until_copied(&mut task).await;
+        database.step("INSERT INTO present VALUES (2)").await;
+        assert_eq!(&*task.until_marker().await[0].topic, "shop.public.present");
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
