@@ -13,6 +13,12 @@ use super::settings::{
 };
 use super::zone::Zone;
 
+/// The remedy for a table that its events can no longer make right.
+pub const REBUILD: &str = "to rebuild the table, stop the connector, save the rows and definitions that only the \
+                           copy has, run `klamm connector set-offset NAME --topic T --partition P --offset end` \
+                           for each partition of the table's topics, drop the table in the sink's \
+                           database, resume, and run `klamm connector snapshot` for each source table of those topics";
+
 /// What a statement does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {

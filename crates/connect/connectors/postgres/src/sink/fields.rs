@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use klamm_connect_api::{Failure, Schema, Type};
 
-use super::changes::REBUILD;
-use super::config::{Config, KeyMode};
+use super::config::{Config, KeyMode, REBUILD};
 use super::shape::{RecordShape, Shape};
 
 /// The default columns of the key with `pk.mode=kafka`.

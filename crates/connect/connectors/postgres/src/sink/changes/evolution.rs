@@ -8,14 +8,8 @@ use super::reading::Reading;
 use super::types::{exceeds, holds, is_wider_number};
 use crate::connection::{quote_identifier, quote_literal};
 use crate::sink::catalog::{Column, Columns};
-use crate::sink::config::Config;
+use crate::sink::config::{Config, REBUILD};
 use crate::sink::ddl::default_literal;
-
-/// The remedy for a table that its events can no longer make right.
-pub const REBUILD: &str = "to rebuild the table, stop the connector, save the rows and definitions that only the \
-                           copy has, run `klamm connector set-offset NAME --topic T --partition P --offset end` \
-                           for each partition of the table's topics, drop the table in the sink's \
-                           database, resume, and run `klamm connector snapshot` for each source table of those topics";
 
 pub struct Evolution<'a> {
     /// The quoted name.

@@ -25,5 +25,4 @@ mod table;
 mod task;
 mod types;
 
-pub(super) use evolution::REBUILD;
 pub use task::DebeziumSink;

@@ -8,13 +8,14 @@ use std::sync::Arc;
 use klamm_connect_api::{Context, Failure, Field, Record, TopicPartition, Value};
 
 use super::event::{Event, Operation, Position};
-use super::evolution::{Changes, Evolution, REBUILD};
+use super::evolution::{Changes, Evolution};
 use super::history::{History, key_names};
 use super::options::Options;
 use super::reading::{Projection, Reading};
 use super::state::{BARRIER, Entry, HISTORY, PARTITION, State};
 use crate::connection::{Connection, Error};
 use crate::sink::catalog::{Columns, define};
+use crate::sink::config::REBUILD;
 use crate::sink::writer::Writer;
 
 /// A reading, and how it relates to the table.
