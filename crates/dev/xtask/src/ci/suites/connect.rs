@@ -13,6 +13,7 @@ pub const STEPS: &[Step] = &[
         covers: &[
             "crates/admin/cli/src/commands/connector",
             "crates/admin/operations/src/connectors",
+            "crates/common/strimzi",
             "crates/connect/src",
             "crates/connect/worker",
             "crates/connect/runtime",
