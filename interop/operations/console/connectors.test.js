@@ -57,7 +57,7 @@ test('a source is created from its plug-in, and is checked only on request', asy
   assert.match(await checkAndApply(page), /^klamm connector create .*lines-in/);
   await page.getByText('1 of 1').waitFor();
   await page.getByRole('link', { name: 'Offsets' }).click();
-  await page.getByText('{"position":6}').waitFor();
+  await page.getByText(/"position":6[,}]/).waitFor();
   await assertAccessible(page);
 });
 
