@@ -31,11 +31,24 @@ pub fn observed(dir: &Path) -> (Node, String, Vec<u16>) {
     let mut node = dev_with(dir, "klamm.http.listener=127.0.0.1:0");
     let servers = addresses(&mut node).join(",");
     let port = |id: u8| {
-        let log = std::fs::read_to_string(dir.join(format!("{id}.log"))).expect("a log");
+        let log = log_after_start(&dir.join(format!("{id}.log")));
         let (_, rest) = log.split_once("listening on http://127.0.0.1:").expect("it listens");
         rest.split(' ').next().and_then(|port| port.trim().parse().ok()).expect("a port")
     };
     (node, servers, (1..=3).map(port).collect())
+}
+
+/// A node accepts connections, which is all that the banner waits for, a moment before it logs its addresses.
+fn log_after_start(path: &Path) -> String {
+    let end = Instant::now() + PATIENCE;
+    loop {
+        let log = std::fs::read_to_string(path).expect("a log");
+        if log.contains("Kafka Server started") {
+            return log;
+        }
+        assert!(Instant::now() < end, "the node has not started: {log}");
+        std::thread::sleep(Duration::from_millis(10));
+    }
 }
 
 fn tool(arguments: &[&str]) {
