@@ -203,6 +203,19 @@ def remove_partition(model: Model, table: Table) -> None:
         model.emit(model.chance.choice([f"DROP TABLE {name}", f"ALTER TABLE {table.name} DETACH PARTITION {name}"]))
 
 
+def use_partition_briefly(model: Model, table: Table) -> None:
+    """The partition has its rows so briefly that a check of the catalog rarely sees them."""
+    part = model.number()
+    name = model.name()
+    model.emit("BEGIN", f"CREATE TABLE {name} PARTITION OF {table.name} FOR VALUES IN ({part})")
+    model.insert(dataclasses.replace(table, partitions={part: name}))
+    if model.chance.random() < 0.5:
+        model.emit(f"DROP TABLE {name}", "COMMIT")
+    else:
+        model.emit("COMMIT", f"TRUNCATE {name}")
+        table.partitions[part] = name
+
+
 def truncate_partition(model: Model, table: Table) -> None:
     model.emit(f"TRUNCATE {model.chance.choice(list(table.partitions.values()))}")
 
@@ -214,7 +227,7 @@ OF_ANY_TABLE: list[Change] = [
     replace_key, change_identity, add_index, rewrite, add_label, rename_label, *[create_table] * 2, rename_table,
     recreate_table, swap_table,
 ]
-OF_PARTITIONS: list[Change] = [add_partition, attach_partition, remove_partition, truncate_partition]
+OF_PARTITIONS: list[Change] = [add_partition, attach_partition, remove_partition, use_partition_briefly, truncate_partition]
 
 
 def migrate(model: Model, table: Table) -> None:

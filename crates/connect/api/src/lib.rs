@@ -2,7 +2,7 @@
 //!
 //! - [`data`]: schemas and values; [`record`]: records; [`offsets`]: the positions of sources and sinks
 //! - [`settings`]: one table for parsing, validation and documentation; [`pattern`]: Java's regular expressions
-//! - [`failure`]: the three kinds of errors
+//! - [`failure`]: the three kinds of errors; [`placeholder`]: Debezium's marks for unchanged large values
 //! - [`plugin`]: the traits, and the list of a worker's classes
 //!
 //! Not in this crate: I/O, threads, a runtime.
@@ -11,6 +11,7 @@ pub mod data;
 pub mod failure;
 pub mod offsets;
 pub mod pattern;
+pub mod placeholder;
 pub mod plugin;
 pub mod record;
 pub mod settings;

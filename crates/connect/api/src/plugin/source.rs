@@ -73,6 +73,8 @@ pub struct Batch {
     /// The index in `records` and the token of each record that gets a receipt.
     pub tracked: Vec<(usize, u64)>,
     pub ends_transaction: bool,
+    /// See [`Batch::request_commit`].
+    pub requests_commit: bool,
 }
 
 impl Batch {
@@ -100,6 +102,13 @@ impl Batch {
     /// With `transaction.boundary=connector`, commits the transaction after this batch.
     pub fn end_transaction(&mut self) {
         self.ends_transaction = true;
+    }
+
+    /// Lets no later record reach Kafka before the offsets of this batch are stored. A source needs that if
+    /// its offset says what the next records will be about. If the offsets cannot be stored, the task
+    /// restarts. With exactly-once delivery this has no effect, because no record counts without its offset.
+    pub fn request_commit(&mut self) {
+        self.requests_commit = true;
     }
 }
 

@@ -49,6 +49,10 @@ const MESSAGE_TYPES: [(After, &str); 7] = [
     (After::Message, "MESSAGE"),
 ];
 
+/// Marks the offset that precedes the first record of a connector. It only stores the tables that will be
+/// copied, so a start treats its position as missing.
+pub const ONLY_TABLES: &str = "klamm_only_tables";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offset {
     pub after: After,
@@ -78,6 +82,11 @@ impl Offset {
     pub fn is_in_transaction(&self) -> bool {
         use After::*;
         self.tx_id.is_some() && matches!(self.after, Begin | Insert | Update | Delete | Truncate | Message)
+    }
+
+    /// The position at which a task continues, if the worker has stored one.
+    pub fn stored(fields: Option<&Fields>) -> Result<Option<Offset>, Failure> {
+        fields.filter(|fields| fields.get(ONLY_TABLES).is_none()).map(Offset::from_fields).transpose()
     }
 
     pub fn from_fields(fields: &Fields) -> Result<Offset, Failure> {

@@ -9,6 +9,7 @@
 
 use std::rc::Rc;
 
+use klamm_connect_api::placeholder::uuid_text;
 use klamm_connect_api::{
     Action, Batch, Connector, Context, Failure, Fields, Paused, Problem, Setting, Settings, Source,
     SourceOffset,
@@ -20,13 +21,12 @@ use crate::database::{
     Snapshot, Streaming, TaskMetrics, Timeline, action, clock, probe, publication, session, slot,
 };
 use crate::events::Events;
-use crate::offset::{After, Lsn, Offset, lsn_text, partition};
-use crate::settings::operation::{self, DROP_SLOT, ON_SCHEMA_CHANGE};
+use crate::offset::{After, Lsn, ONLY_TABLES, Offset, lsn_text, partition};
+use crate::settings::operation::{self, DROP_SLOT};
 use crate::settings::supported::{MISMATCH, SNAPSHOT_MODE, TOPIC_PREFIX};
 use crate::settings::{self, Options, SETTINGS, SnapshotMode};
 use crate::start::{Situation, Start};
 use crate::tables::{Ledger, Signal};
-use crate::types::uuid_text;
 
 /// The version of UUIDs that consist of random bits.
 const RANDOM_UUID_VERSION: u128 = 4;
@@ -40,6 +40,8 @@ pub struct PostgresSource {
     /// The server and timeline that are added to each offset. `None` with `snapshot.mode=initial_only`.
     timeline: Option<Timeline>,
     ledger: Ledger,
+    /// Whether the task has started at a stored position.
+    had_offset: bool,
     phase: Phase,
     /// Whether a call has failed. The task is then closed to be restarted, and keeps its slot.
     has_failed: bool,
@@ -131,6 +133,7 @@ impl Connector for PostgresSource {
             partition,
             timeline: None,
             ledger: Ledger::default(),
+            had_offset: false,
             phase: Phase::Finished,
             has_failed: false,
             context: context.clone(),
@@ -203,6 +206,13 @@ impl PostgresSource {
             Phase::Streaming(streaming) => {
                 streaming.poll(&mut batch.records, &mut self.metrics, &mut self.ledger).await?
             }
+            // The tables are stored before their rows, so that a task that starts after a crash knows which
+            // rows consumers may have. A transaction stores both together.
+            Phase::Snapshot(phase) if self.ledger.has_unstored_tables && !self.context.is_exactly_once => {
+                self.ledger.encode();
+                let offset = phase.snapshot.offset.to_fields();
+                Some(if self.had_offset { offset } else { offset.with(ONLY_TABLES, true) })
+            }
             Phase::Snapshot(phase) if phase.snapshot.offset.after == After::PartOfSnapshot => {
                 let SnapshotPhase { snapshot, events } = &mut **phase;
                 snapshot.give_way(&mut self.ledger).await;
@@ -230,6 +240,9 @@ impl PostgresSource {
                 offset = self.ledger.add_to(timeline.add_to(offset));
             }
             batch.set_offset(&self.partition, offset);
+            if std::mem::take(&mut self.ledger.has_unstored_tables) {
+                batch.request_commit();
+            }
         }
         Ok(())
     }
@@ -245,8 +258,7 @@ impl PostgresSource {
     }
 
     async fn stored_offset(&self) -> Result<Option<Offset>, Failure> {
-        let fields = self.context.offset(&self.partition).await?;
-        fields.as_ref().map(Offset::from_fields).transpose()
+        Offset::stored(self.context.offset(&self.partition).await?.as_ref())
     }
 
     fn new_events(&self) -> Events {
@@ -289,7 +301,8 @@ impl PostgresSource {
         // The slot is read first: a task that still uses it could commit a later offset.
         let confirmed = slot::confirmed(connection, options).await?;
         let fields = self.context.offset(&self.partition).await?;
-        let stored = fields.as_ref().map(Offset::from_fields).transpose()?;
+        let stored = Offset::stored(fields.as_ref())?;
+        self.had_offset = stored.is_some();
         let fields = fields.unwrap_or_default();
         let timeline = self.timeline.insert(Timeline::read(options).await?);
         let has_diverged = stored.is_some_and(|stored| {
@@ -363,14 +376,13 @@ impl PostgresSource {
     ) -> Result<Phase, Failure> {
         info!("Starting a snapshot for {}", self.options.text(&TOPIC_PREFIX));
         let mut snapshot = Snapshot::begin(connection, &self.options, lsn, exported).await?;
-        // The older changes that follow a repeated snapshot can have values from before DDL. The tables of the
-        // earlier attempt reveal that DDL, if it is to be repaired.
-        if !self.options.settings.flag(&ON_SCHEMA_CHANGE) {
-            self.ledger.forget_tables();
-        }
-        self.ledger.begin_with(&snapshot.inventory, &self.options);
-        if exported.is_none() && self.options.snapshot_mode != SnapshotMode::InitialOnly {
-            snapshot.expect_backlog(&mut self.ledger).await?;
+        // Without a stream, no later start would compare the tables.
+        if self.options.snapshot_mode != SnapshotMode::InitialOnly {
+            self.ledger.observe_for_snapshot(&snapshot.inventory, &self.options);
+            snapshot.leave_out_withheld(&self.ledger);
+            if exported.is_none() {
+                snapshot.expect_backlog(&mut self.ledger).await?;
+            }
         }
         self.metrics.snapshot_running.set(1.0);
         self.metrics.snapshot_completed.set(0.0);

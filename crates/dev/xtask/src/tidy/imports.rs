@@ -249,10 +249,7 @@ const CRATES: &[Entry] = &[
     pure("connect-api", &["base", "java"]),
     with_io("connect-converters", &["base", "java", "connect-api", "schema", "client-core"]),
     with_io("connect-transforms", &["time", "base", "java", "connect-api", "connect-converters"]),
-    with_io(
-        "connect-basic",
-        &["security", "base", "config", "http", "transport", "connect-api", "connect-converters"],
-    ),
+    with_io("connect-basic", &["base", "config", "http", "transport", "connect-api", "connect-converters"]),
     with_io("connect-postgres", &["time", "base", "config", "security", "transport", "connect-api"]),
     with_io(
         "connect-debezium",

@@ -14,7 +14,7 @@ use super::document::Documents;
 use super::key::key_text;
 use super::options::{IdSource, Options, Routing, Types};
 use super::outcome::Operation;
-use super::unchanged::without_fields;
+use super::unchanged::{unchanged_fields, without_fields};
 use super::version::version;
 
 /// The server refuses a whole request for one id that is empty or longer.
@@ -108,7 +108,7 @@ impl Actions {
         self.document.clear();
         if operation != Operation::Delete {
             if can_replace {
-                unchanged = options.changes.placeholders.fields_of(&record.value.value);
+                unchanged = unchanged_fields(&record.value.value, &options.changes.placeholders);
             }
             self.write_document(record, &unchanged, types, target, options)?;
         }

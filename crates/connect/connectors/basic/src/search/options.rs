@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_base::base64;
 use klamm_config::tls::TlsOptions;
+use klamm_connect_api::placeholder::Placeholders;
 use klamm_connect_api::{Problem, Setting, Settings, Value};
 use klamm_http::client::Url;
 
@@ -11,7 +12,6 @@ use super::bulk::RequestLimits;
 use super::key::has_fields;
 use super::retries::Retries;
 use super::settings::*;
-use super::unchanged::Placeholders;
 use crate::web;
 
 /// A timeout of 0 is no limit in Java. Here every wait has one.

@@ -9,7 +9,7 @@ use tracing::{info, warn};
 use super::coverage::{check_operations, check_tables};
 use super::survey;
 use crate::settings::Options;
-use crate::settings::supported::PUBLICATION;
+use crate::settings::supported::{PUBLICATION, PUBLICATION_MODE};
 use crate::tables::publishing::{Planner, Step};
 use crate::tables::{Inventory, some_names};
 
@@ -19,6 +19,11 @@ const IDENTITY_LOCK_MS: u32 = 100;
 const PUBLICATION_LOCK_MS: u32 = 2000;
 /// Pause before the second attempt at a start. The worker makes all further ones by restarting the task.
 const LOCK_PAUSE: Duration = Duration::from_secs(1);
+const LATER_TABLES: &str = "The task will publish all tables, also later ones. PostgreSQL refuses updates and \
+    deletes in a later table without a primary key until it has a replica identity, which a running task by \
+    default sets within seconds. publication.autocreate.mode=filtered avoids that, but then only a snapshot \
+    captures the first rows of a later table, which needs a key and a snapshot.mode other than no_data. \
+    publication.autocreate.mode=all_tables ends this warning";
 
 /// Puts the name of the publication before a failure.
 pub fn named(options: &Options, failure: Failure) -> Failure {
@@ -77,6 +82,11 @@ pub async fn rehearse(connection: &mut Connection, options: &Options) -> Result<
     let mut warnings = Planner::new(&after, options)?.omissions();
     warnings.extend(refusal);
     warnings.extend(planner.broken_tables());
+    // A user who names the mode has chosen a publication for all tables.
+    let is_for_all = after.publication.is_some_and(|it| it.is_for_all && it.needs_identity);
+    if is_for_all && before.publication.is_none() && !options.settings.is_set(&PUBLICATION_MODE) {
+        warnings.push(LATER_TABLES.to_owned());
+    }
     let requested = planner.requested_identities()?;
     identities.retain(|sql| !requested.contains(sql));
     if !identities.is_empty() {

@@ -1,6 +1,7 @@
 //! Reads unchanged large values from their table, because the log lacks them.
 //!
 //! The result may be newer than the change. The later change then follows in the stream, so a copy ends up right.
+//! If DDL has made a value unreadable, the ledger queues a snapshot of the table.
 //!
 //! | Obstacle | Result |
 //! |---|---|
@@ -114,8 +115,13 @@ fn qualified(schema: &str, name: &str) -> String {
     format!("{}.{}", quote_identifier(schema), quote_identifier(name))
 }
 
-/// Values with their positions in a row.
-type Values = Vec<(usize, Option<String>)>;
+#[derive(Default)]
+pub struct Values {
+    /// Each with its position in a row.
+    pub found: Vec<(usize, Option<String>)>,
+    /// Whether others are missing because the table has been altered, and not because their row is gone.
+    pub is_cut_by_ddl: bool,
+}
 
 #[derive(Default)]
 pub struct Reread {
@@ -166,20 +172,24 @@ impl Reread {
 /// only when the catalog confirms that the query fits the table. Otherwise the lookup is adapted and run
 /// again.
 async fn read(connection: &mut Connection, mut lookup: Lookup<'_>) -> Result<Values, Failure> {
+    let wanted = lookup.columns.len();
+    let unreadable = || Values { is_cut_by_ddl: true, ..Values::default() };
     loop {
         let outcome = match lookup.row(connection).await {
             Ok(Some(Row(values))) => {
                 let indexes = lookup.columns.iter().map(|(index, _)| *index);
-                return Ok(indexes.zip(values).collect());
+                let is_cut_by_ddl = lookup.columns.len() < wanted;
+                return Ok(Values { found: indexes.zip(values).collect(), is_cut_by_ddl });
             }
             Err(error) if error.kind() == FailureKind::Transient => return Err(error.into()),
             Err(error) if error.kind() == FailureKind::Fatal => Err(error.into()),
             // A refused parameter is a key that its column's new type cannot hold.
-            Ok(None) | Err(_) => Ok(Vec::new()),
+            Err(_) => Ok(unreadable()),
+            Ok(None) => Ok(Values::default()),
         };
         let definition = connection.query_with(DEFINITION, &[&lookup.oid.to_string()]).await?.rows;
         match lookup.adapted(&definition) {
-            None => return Ok(Vec::new()),
+            None => return Ok(unreadable()),
             Some(adapted) if adapted == lookup => return outcome,
             Some(adapted) => lookup = adapted,
         }

@@ -104,6 +104,11 @@ impl Snapshot {
         })
     }
 
+    /// Leaves out the tables whose rows would show hidden data after a rename. The status names them.
+    pub fn leave_out_withheld(&mut self, ledger: &Ledger) {
+        self.waiting.retain(|table| !ledger.withholds(table));
+    }
+
     /// Prepares for the older changes of an existing slot, which follow the snapshot.
     pub async fn expect_backlog(&mut self, ledger: &mut Ledger) -> Result<(), Failure> {
         let ddl = backlog::recent_ddl(&mut self.connection, &self.options).await?;

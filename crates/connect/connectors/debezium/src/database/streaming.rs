@@ -12,7 +12,7 @@ use super::clock::now_ns;
 use super::copier::Copier;
 use super::metrics::TaskMetrics;
 use super::replication::Replication;
-use super::reread::{Lookup, Reread};
+use super::reread::{Lookup, Reread, Values};
 use super::signal_topic::SignalTopic;
 use super::slot;
 use super::watcher::Watcher;
@@ -32,6 +32,8 @@ pub struct Streaming {
     capture: Capture,
     /// The stream's last description of each table, by oid.
     relations: HashMap<u32, Relation>,
+    /// The oids of the tables that the stream has described since its last change.
+    just_described: Vec<u32>,
     /// `None` without `heartbeat.interval.ms`.
     next_heartbeat: Option<Instant>,
     reread: Reread,
@@ -77,6 +79,7 @@ impl Streaming {
             next_heartbeat,
             uncounted_changes: 0,
             relations: HashMap::new(),
+            just_described: Vec::new(),
         })
     }
 
@@ -188,21 +191,43 @@ impl Streaming {
                 if let Message::Relation(relation) = &message {
                     self.watcher.compare(relation, ledger);
                     self.relations.insert(relation.oid, relation.clone());
+                    self.just_described.push(relation.oid);
                 }
                 if let Some(relation) = self.capture.needs_description(&message)? {
                     Box::pin(self.describe(relation)).await?;
                 }
                 if matches!(message, Message::Change { .. } | Message::Truncate { .. }) {
                     self.uncounted_changes += 1;
+                    if !self.just_described.is_empty() {
+                        self.note_described(&message, ledger);
+                    }
                 }
                 match self.lookup(&message, ledger) {
-                    Some(lookup) => Box::pin(self.reread_and_handle(lsn, message, lookup, now_ns)).await,
+                    Some(lookup) => {
+                        Box::pin(self.reread_and_handle(lsn, message, lookup, now_ns, ledger)).await
+                    }
                     None => self.capture.handle(lsn, message, now_ns),
                 }
             }
             Frame::Keepalive { end, wants_reply } => {
                 self.capture.position.keepalive(end);
                 if wants_reply { self.replication.reply().await } else { Ok(()) }
+            }
+        }
+    }
+
+    /// Tells the ledger which tables the stream has described for this change.
+    fn note_described(&mut self, change: &Message<'_>, ledger: &mut Ledger) {
+        let mut described = std::mem::take(&mut self.just_described);
+        // If a change is sent under the name of a root, the description of its partition follows the root's.
+        let partition = match (change, described.as_slice()) {
+            (Message::Change { oid, .. }, [.., root, _]) if root == oid => described.pop(),
+            _ => None,
+        };
+        let last = described.last().copied();
+        for oid in described {
+            if let Some(table) = self.capture.table(oid) {
+                ledger.note_streamed(&table.relation, partition.filter(|_| Some(oid) == last));
             }
         }
     }
@@ -241,15 +266,19 @@ impl Streaming {
         message: Message<'_>,
         lookup: Lookup<'_>,
         now_ns: i64,
+        ledger: &mut Ledger,
     ) -> Result<(), Failure> {
         let values = match self.capture.position.transaction() {
             Some(transaction) => self.reread.values(&mut self.connection, transaction.id, lookup).await?,
-            None => Vec::new(),
+            None => Values::default(),
         };
         // The new binding has the shorter lifetime of the values.
         let mut message = message;
-        if let Message::Change { new: Some(new), .. } = &mut message {
-            for (index, value) in &values {
+        if let Message::Change { oid, new: Some(new), .. } = &mut message {
+            if values.is_cut_by_ddl {
+                ledger.note_lost_value(*oid);
+            }
+            for (index, value) in &values.found {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
             }
         }

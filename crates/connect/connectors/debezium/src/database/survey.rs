@@ -29,7 +29,7 @@ const TABLES: &str = "
         (SELECT min(x.relname::text) FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid
          WHERE i.indrelid = c.oid AND i.indisreplident),
         own.key, k.indimmediate, own.generated, c.relfilenode,
-        c.relfilenode = c.oid AND t.xmin = born.xmin AND t.cmin = born.cmin AND own.is_as_created
+        c.relfilenode = c.oid AND t.xmin = born.xmin AND t.cmin = born.cmin AND own.is_as_created, h.xmin
     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_type t ON t.oid = c.reltype
         JOIN pg_attribute born ON born.attrelid = c.oid AND born.attnum = -1
         LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition
@@ -112,6 +112,19 @@ pub async fn read_in_transaction(
     Ok(inventory)
 }
 
+/// Notes which of these tables have no rows. Tools that create partitions in advance attach empty ones, which
+/// must not lead to a snapshot of their root.
+pub async fn note_empty(connection: &mut Connection, inventory: &mut Inventory, oids: &[u32]) {
+    for oid in oids {
+        // The size needs a lock. Without an answer, the table counts as filled.
+        let sql = format!("SET LOCAL lock_timeout = 100; SELECT pg_relation_size({oid}::oid) = 0");
+        let Ok(rows) = connection.query(&sql).await else { return };
+        if let Some(table) = inventory.tables.get_mut(oid) {
+            table.is_known_empty = rows.first().is_some_and(|row| row.is_true(0));
+        }
+    }
+}
+
 /// The columns that a table has now.
 pub async fn columns(
     connection: &mut Connection,
@@ -155,6 +168,7 @@ fn table(row: &Row, options: &Options) -> Result<TableInfo, Failure> {
         schema: row.text(1).to_owned(),
         name: row.text(2).to_owned(),
         parent: row.text(3).parse().ok(),
+        attached_by: number(row, 16),
         is_partitioned: row.is_true(4),
         is_logged: row.is_true(5),
         is_captured: options.captures(row.text(1), row.text(2))?,

@@ -77,6 +77,8 @@ impl Watcher {
         if start >= self.next_statements && self.publish(connection).await? {
             self.inventory = survey::read(connection, &self.options).await?;
         }
+        let attached = ledger.attached_partitions(&self.inventory);
+        survey::note_empty(connection, &mut self.inventory, &attached).await;
         ledger.observe(&self.inventory, &self.options);
         let stall = standbys::stall(connection, &self.options).await?;
         self.about_standbys.replace(stall.into_iter().collect());

@@ -23,6 +23,10 @@ impl Prefix {
     }
 }
 
+/// The oid of a partition, its file, and the transaction that has attached it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Partition(u32, u32, u32);
+
 /// Fields with their default are left out of an offset.
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
@@ -50,9 +54,12 @@ pub struct Definition {
     key_labels: Prefix,
     #[serde(rename = "f")]
     file: u32,
-    /// The oid and the file of each partition, in the order of the oids.
+    /// In the order of their oids.
     #[serde(rename = "p", skip_serializing_if = "is_default")]
-    partitions: Vec<(u32, u32)>,
+    partitions: Vec<Partition>,
+    /// The oids of further partitions, whose changes the stream has had since the last check.
+    #[serde(rename = "q", skip_serializing_if = "is_default")]
+    streamed_partitions: Vec<u32>,
     #[serde(rename = "e", skip_serializing_if = "is_default")]
     pub entry: Option<u32>,
     /// Whether its rows may differ from its records, until it is copied again.
@@ -67,9 +74,15 @@ pub struct Definition {
     /// Whether consumers may keep rows that it no longer has.
     #[serde(rename = "r", skip_serializing_if = "is_default")]
     pub has_leftovers: bool,
+    /// Whether DDL has made a large value unreadable since the last check.
+    #[serde(rename = "v", skip_serializing_if = "is_default")]
+    pub has_lost_values: bool,
     /// Whether no streamed table has the name any more. The topic still has the rows.
     #[serde(rename = "g", skip_serializing_if = "is_default")]
     pub is_gone: bool,
+    /// Whether only the stream has shown it so far, so that its columns are not known.
+    #[serde(rename = "u", skip_serializing_if = "is_default")]
+    pub is_unchecked: bool,
 }
 
 /// What may have happened without events.
@@ -98,7 +111,7 @@ impl Definition {
             key_altered_by: altered_by(in_key(table)),
             key_labels: Prefix::of(&labels(in_key(table))),
             file: table.file,
-            partitions: partitions.iter().map(|partition| (partition.oid, partition.file)).collect(),
+            partitions: partitions.iter().map(|it| Partition(it.oid, it.file, it.attached_by)).collect(),
             entry,
             hidden: hidden.map(|column| (column.number, hash(&column.name))).collect(),
             ..Definition::default()
@@ -107,6 +120,33 @@ impl Definition {
 
     pub fn gone(oid: u32) -> Definition {
         Definition { oid, is_gone: true, ..Definition::default() }
+    }
+
+    pub fn unchecked(oid: u32) -> Definition {
+        Definition { oid, is_unchecked: true, ..Definition::default() }
+    }
+
+    pub fn has_partition(&self, oid: u32) -> bool {
+        self.partitions.binary_search_by_key(&oid, |partition| partition.0).is_ok()
+    }
+
+    /// Notes that the stream has had a change of this partition. Returns whether it was unknown.
+    pub fn note_partition(&mut self, oid: u32) -> bool {
+        let is_unknown = !self.has_partition(oid) && !self.streamed_partitions.contains(&oid);
+        if is_unknown {
+            self.streamed_partitions.push(oid);
+        }
+        is_unknown
+    }
+
+    /// Whether a partition may have been dropped, detached or truncated. PostgreSQL sends none of these under
+    /// the root's name. `now` was made of `partitions`.
+    pub fn has_lost_partition(&self, now: &Definition, partitions: &[&TableInfo]) -> bool {
+        let has_lost_known = self.partitions.iter().any(|old| now.partitions.binary_search(old).is_err());
+        let has_lost_streamed = self.streamed_partitions.iter().any(|&oid| !now.has_partition(oid));
+        // The stream may have had the rows of its earlier file, or may still get them.
+        let has_truncated_new = partitions.iter().any(|it| it.has_new_file() && !self.has_partition(it.oid));
+        has_lost_known || has_lost_streamed || has_truncated_new
     }
 
     /// Whether `table` shows a hidden column under a new name. Under the same name, the user has chosen that.
@@ -118,18 +158,16 @@ impl Definition {
 
     /// Compares it with the definition `now`, which was made of `table` and `partitions`.
     pub fn effect(&self, now: &Definition, table: &TableInfo, partitions: &[&TableInfo]) -> Effect {
-        // PostgreSQL sends no TRUNCATE of a single partition under the root's name; only its file tells.
-        let has_lost_partition = self.partitions.iter().any(|old| now.partitions.binary_search(old).is_err());
         // The catalog does not tell whether `USING` has changed the values, so a wider type counts too.
         let has_rewritten_keys = self.file != now.file && self.key_altered_by != now.key_altered_by;
         let keeps_keys = self.key == now.key && self.key_labels.begins(&labels(in_key(table)));
         // A new entry can have a narrower row filter, or follow a time in which deletes were not published.
         let has_new_entry = self.entry != now.entry;
-        if has_lost_partition || has_new_entry || has_rewritten_keys || !keeps_keys {
+        if self.has_lost_partition(now, partitions) || has_new_entry || has_rewritten_keys || !keeps_keys {
             return Effect::RemovedRows;
         }
-        let is_known = |oid: u32| self.partitions.binary_search_by_key(&oid, |(known, _)| *known).is_ok();
-        let has_attached = partitions.iter().any(|it| !it.is_as_created && !is_known(it.oid));
+        let mut further = partitions.iter().filter(|it| !self.has_partition(it.oid));
+        let has_attached = further.any(|it| !it.is_as_created && !it.is_known_empty);
         // `ALTER TYPE ... USING` can keep the type. `TRUNCATE` and `VACUUM FULL` only change the file, and
         // `SET DEFAULT` only the column.
         let is_rewritten = self.file != now.file && self.altered_by != now.altered_by;

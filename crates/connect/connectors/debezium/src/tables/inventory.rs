@@ -39,6 +39,8 @@ pub struct TableInfo {
     pub name: String,
     /// The table that it is a partition of.
     pub parent: Option<u32>,
+    /// The transaction that has made it a partition of that table.
+    pub attached_by: u32,
     pub is_partitioned: bool,
     pub is_logged: bool,
     pub is_captured: bool,
@@ -59,6 +61,8 @@ pub struct TableInfo {
     pub file: u32,
     /// Whether it has always had this name, file and parent, and no column was added with a default.
     pub is_as_created: bool,
+    /// Whether it has no rows. That is only examined for a partition that has just been attached.
+    pub is_known_empty: bool,
     /// Empty unless it is captured.
     pub columns: Vec<ColumnInfo>,
 }
@@ -102,6 +106,12 @@ impl TableInfo {
     /// The name in SQL.
     pub fn quoted(&self) -> String {
         format!("{}.{}", quote_identifier(&self.schema), quote_identifier(&self.name))
+    }
+
+    /// Whether it has been truncated or rewritten. The first file has the table's oid, and a partitioned table
+    /// has none.
+    pub fn has_new_file(&self) -> bool {
+        self.file != 0 && self.file != self.oid
     }
 
     pub fn has_name_of(&self, relation: &Relation) -> bool {

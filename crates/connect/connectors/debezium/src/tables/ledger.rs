@@ -7,52 +7,39 @@
 //! | new, and streamed since its creation | noted | copied, because DDL may have followed |
 //! | new otherwise | copied | copied |
 //! | altered | a warning until it is copied | copied |
+//! | altered, so that a large value could not be read | copied | copied |
 //! | has lost rows, or has the name of an earlier table | also a warning | truncated first |
+//!
+//! That is only right if the stored offset has each table and partition whose rows have reached Kafka. So the
+//! tables are stored before a snapshot reads them, and the stream adds those that no check has seen yet.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_connect_api::{Failure, Fields, Value};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use tracing::warn;
 
-use super::definition::{Definition, Effect, hash};
-use super::inventory::{Inventory, TableInfo, some_names};
+use super::definition::{Definition, Effect};
+use super::inventory::{Inventory, TableInfo};
+use super::known::Known;
 use super::queue::{Job, Queue};
 use super::recent::RecentDdl;
 use crate::events::Relation;
 use crate::settings::operation::{NEW_TABLES, ON_SCHEMA_CHANGE, overrides};
-use crate::settings::supported::{SCHEMAS, TABLES};
 use crate::settings::{Options, SnapshotMode};
 
 const TABLES_FIELD: &str = "klamm_tables";
 const QUEUE_FIELD: &str = "klamm_snapshots";
 /// Maximum size of the tables in an offset, which must fit into a record of 1 MB with its escapes.
 const TABLES_BYTES_MAX: usize = 500_000;
-/// Maximum number of names that are remembered after their tables are gone.
-const GONE_MAX: usize = 100;
-
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Known {
-    /// The highest oid of any table. One with a higher oid has been created since.
-    newest: u32,
-    /// The hash of the filters and of the publication's oid.
-    scope: u32,
-    /// By `schema.table`, which is also what names a topic.
-    tables: BTreeMap<String, Definition>,
-}
-
-impl Known {
-    fn names(&self, applies: fn(&Definition) -> bool) -> Vec<String> {
-        self.tables.iter().filter(|(_, definition)| applies(definition)).map(|(id, _)| id.clone()).collect()
-    }
-}
 
 #[derive(Default)]
 pub struct Ledger {
     known: Option<Known>,
     pub queue: Queue,
+    /// Whether the tables have changed since the task has last asked the worker to store them.
+    pub has_unstored_tables: bool,
     /// The texts for offsets, which are kept because each batch needs them.
     known_text: Option<Arc<str>>,
     queue_text: Option<Arc<str>>,
@@ -93,7 +80,12 @@ impl Ledger {
 
     pub fn forget_tables(&mut self) {
         self.known = None;
+        self.note_change();
+    }
+
+    fn note_change(&mut self) {
         self.is_known_encoded = false;
+        self.has_unstored_tables = true;
     }
 
     /// Takes these tables as copied, unless it already knows some.
@@ -103,10 +95,76 @@ impl Ledger {
         }
     }
 
+    /// Like [`Ledger::observe`], before a snapshot of all tables. Earlier attempts may have written rows.
+    pub fn observe_for_snapshot(&mut self, inventory: &Inventory, options: &Options) {
+        let queue = self.queue.clone();
+        self.observe(inventory, options);
+        self.note_change();
+        let Some(known) = &mut self.known else { return };
+        // An unpublished table is copied too, and misses its deletes from then on.
+        for table in inventory.tables.values().filter(|it| it.is_captured && it.is_in_snapshots) {
+            if !inventory.is_sent_as_other(table) {
+                known.tables.entry(table.id()).or_insert_with(|| Definition::gone(table.oid));
+            }
+        }
+        // The older changes that follow the snapshot can have values from before DDL, so repairs stay.
+        if options.settings.flag(&ON_SCHEMA_CHANGE) {
+            return;
+        }
+        // The snapshot brings new and altered tables up to date, but removes no rows.
+        self.queue = queue;
+        for table in inventory.streamed().filter(|table| is_unrestricted(table, options)) {
+            if let Some(definition) = known.tables.get_mut(&table.id()) {
+                definition.is_stale &= definition.is_withheld;
+            }
+        }
+    }
+
+    /// Whether a snapshot of the table would publish what the settings have hidden under an earlier name.
+    pub fn withholds(&self, table: &TableInfo) -> bool {
+        self.definition(table).is_some_and(|definition| definition.is_withheld)
+    }
+
+    fn definition(&self, table: &TableInfo) -> Option<&Definition> {
+        self.known.as_ref()?.tables.get(&table.id())
+    }
+
+    /// The partitions that have been attached to known tables since the last check.
+    pub fn attached_partitions(&self, inventory: &Inventory) -> Vec<u32> {
+        let mut attached = Vec::new();
+        for table in inventory.tables.values().filter(|it| !it.is_partitioned && !it.is_as_created) {
+            let mut roots = inventory.lineage(table).skip(1).filter(|root| inventory.is_sent(root));
+            if roots.any(|root| self.definition(root).is_some_and(|it| !it.has_partition(table.oid))) {
+                attached.push(table.oid);
+            }
+        }
+        attached
+    }
+
+    /// Notes that the stream has changes of a table, which were made in `partition` if that is given. Either
+    /// may be gone again before the next check of the catalog.
+    pub fn note_streamed(&mut self, relation: &Relation, partition: Option<u32>) {
+        let Some(known) = &mut self.known else { return };
+        let id = format!("{}.{}", relation.schema, relation.name);
+        let is_new_table = !known.tables.contains_key(&id);
+        let definition = known.tables.entry(id).or_insert_with(|| Definition::unchecked(relation.oid));
+        let is_new_partition = definition.oid == relation.oid
+            && partition.is_some_and(|partition| definition.note_partition(partition));
+        // No commit is needed, because the stream repeats these changes unless their offset is stored.
+        self.is_known_encoded &= !is_new_table && !is_new_partition;
+    }
+
+    /// Notes that DDL has made a large value of a record unreadable. No later change will correct that.
+    pub fn note_lost_value(&mut self, oid: u32) {
+        let mut tables = self.known.iter_mut().flat_map(|known| known.tables.values_mut());
+        let Some(definition) = tables.find(|it| it.oid == oid && !it.is_gone) else { return };
+        self.is_known_encoded &= definition.has_lost_values;
+        definition.has_lost_values = true;
+    }
+
     /// Compares the tables with the known ones, and queues the snapshots that are needed.
     pub fn observe(&mut self, inventory: &Inventory, options: &Options) {
-        let newest = inventory.tables.keys().next_back().copied().unwrap_or_default();
-        let mut now = Known { newest, scope: scope(inventory, options), tables: BTreeMap::new() };
+        let mut now = Known::empty(inventory, options);
         let before = self.known.take();
         let all_partitions = inventory.partitions();
         for table in inventory.streamed() {
@@ -114,45 +172,75 @@ impl Ledger {
             let entry = inventory.published_by(table).and_then(|member| member.entry);
             let mut definition = Definition::new(table, partitions, entry);
             if let Some(before) = &before {
-                let old = before.tables.get(&table.id());
-                definition.has_leftovers = old.is_some_and(|old| old.has_leftovers);
-                let has_lost_rows = match old {
-                    Some(old) if old.oid == table.oid && !old.is_gone => {
-                        definition.is_withheld = old.is_withheld;
-                        if old.is_exposed_by(table) {
-                            self.withhold(&mut definition);
-                        }
-                        let effect = old.effect(&definition, table, partitions);
-                        let is_repaired = repairs(table, options) && !definition.is_withheld;
-                        definition.is_stale = self.altered(table, effect, old.is_stale, is_repaired, options);
-                        effect == Effect::RemovedRows
-                    }
-                    _ if is_exposed_by_new_name(table, before, options) => {
-                        self.withhold(&mut definition);
-                        old.is_some()
-                    }
-                    _ => {
-                        let is_complete =
-                            before.scope == now.scope && is_streamed_since_creation(table, inventory, before);
-                        self.added(table, is_complete, old.is_some(), options);
-                        old.is_some()
-                    }
-                };
-                if has_lost_rows {
-                    definition.has_leftovers = definition.is_withheld || !may_truncate(table, options);
-                }
+                let is_complete =
+                    before.scope == now.scope && is_streamed_since_creation(table, inventory, before);
+                self.follow(before, &mut definition, table, partitions, is_complete, options);
             }
             now.tables.insert(table.id(), definition);
         }
         if let Some(before) = &before {
-            remember_gone(before, &mut now);
+            now.remember_gone(before);
         }
         self.queue.jobs.retain(|job| inventory.streamed_table(job.oid).is_some());
-        self.is_known_encoded &= before.as_ref() == Some(&now);
+        if before.as_ref() != Some(&now) {
+            self.note_change();
+        }
         self.known = Some(now);
     }
 
-    /// `is_complete` says that the stream has all its rows, and `replaces` that its topic has older ones.
+    /// Compares one table with what was known of it, and sets the marks of its new `definition`. If the table is
+    /// new, `is_complete` says whether the stream has all its rows.
+    fn follow(
+        &mut self,
+        before: &Known,
+        definition: &mut Definition,
+        table: &TableInfo,
+        partitions: &[&TableInfo],
+        is_complete: bool,
+        options: &Options,
+    ) {
+        // A table that only the stream has shown counts as new, unless it has already lost rows.
+        let is_new = |old: &Definition| {
+            old.is_unchecked && old.oid == table.oid && !old.has_lost_partition(definition, partitions)
+        };
+        let old = before.tables.get(&table.id()).filter(|old| !is_new(old));
+        definition.has_leftovers = old.is_some_and(|old| old.has_leftovers);
+        let has_lost_rows = match old {
+            Some(old) if old.oid == table.oid && !old.is_gone && !old.is_unchecked => {
+                definition.is_withheld = old.is_withheld;
+                if old.is_exposed_by(table) {
+                    self.withhold(definition);
+                }
+                let effect = old.effect(definition, table, partitions);
+                let is_repaired = repairs(table, options) && !definition.is_withheld;
+                definition.is_stale = self.altered(table, effect, old.is_stale, is_repaired, options);
+                effect == Effect::RemovedRows
+            }
+            _ if is_exposed_by_new_name(table, before, options) => {
+                self.withhold(definition);
+                old.is_some()
+            }
+            _ => {
+                // The stream may still bring the rows that a partition of a new table had before a truncate.
+                let is_truncated = table.oid > before.newest && partitions.iter().any(|it| it.has_new_file());
+                let has_old_rows = old.is_some() || is_truncated;
+                self.added(table, is_complete, has_old_rows, options);
+                has_old_rows
+            }
+        };
+        if has_lost_rows {
+            definition.has_leftovers = definition.is_withheld || !may_truncate(table, options);
+        }
+        if before.tables.get(&table.id()).is_some_and(|old| old.has_lost_values) {
+            if restores_values(table, options) && !definition.is_withheld {
+                self.queue.add(Job::repair(table.oid, false));
+            } else {
+                definition.is_stale = true;
+            }
+        }
+    }
+
+    /// `replaces` says that its topic may have rows that the table lacks.
     fn added(&mut self, table: &TableInfo, is_complete: bool, replaces: bool, options: &Options) {
         if replaces && repairs(table, options) {
             return self.queue.add(Job::repair(table.oid, may_truncate(table, options)));
@@ -222,7 +310,7 @@ impl Ledger {
         let truncates = has_lost_rows && is_repaired && may_truncate(table, options);
         definition.is_stale |= !is_repaired;
         definition.has_leftovers |= has_lost_rows && !truncates;
-        self.is_known_encoded = false;
+        self.note_change();
         if is_repaired {
             self.queue.add(Job::repair(table.oid, truncates));
         }
@@ -234,7 +322,7 @@ impl Ledger {
     pub fn compare(&mut self, relation: &Relation, inventory: &Inventory, options: &Options) -> bool {
         // The changes of a replaced table go to the topic of its successor.
         let successor =
-            inventory.tables.values().find(|it| it.oid > relation.oid && it.has_name_of(relation));
+            inventory.tables.values().find(|it| it.oid != relation.oid && it.has_name_of(relation));
         let is_queued =
             successor.is_some_and(|it| inventory.is_sent(it) && self.repair_or_warn(it, true, options));
         self.compare_definition(relation, inventory, options) || is_queued
@@ -246,8 +334,7 @@ impl Ledger {
         if (!is_renamed && table.has_columns_of(relation)) || !repairs(table, options) {
             return false;
         }
-        let definition = self.known.as_ref().and_then(|known| known.tables.get(&table.id()));
-        if definition.is_some_and(|definition| definition.is_withheld) {
+        if self.withholds(table) {
             return false;
         }
         if is_renamed && exposes(table, &format!("{}.{}", relation.schema, relation.name), options) {
@@ -267,41 +354,14 @@ impl Ledger {
             definition.is_withheld = false;
             definition.has_leftovers = false;
         }
-        self.is_known_encoded &= *definition == before;
+        if *definition != before {
+            self.note_change();
+        }
     }
 
     pub fn warnings(&self, connector: &str) -> Vec<String> {
         let Some(known) = &self.known else { return Vec::new() };
-        let mut warnings = Vec::new();
-        let withheld = known.names(|it| it.is_withheld);
-        if let Some(first) = withheld.first() {
-            warnings.push(format!(
-                "After a rename, masks, column filters or snapshot.select.statement.overrides no longer match {}. \
-                 Changes can show hidden columns, and the rows are not copied automatically. Correct the \
-                 settings first. Then `klamm connector snapshot {connector} {first}` copies all rows, without \
-                 the overrides; the signal execute-snapshot takes a filter",
-                some_names(&withheld)
-            ));
-        }
-        let with_leftovers = known.names(|it| it.has_leftovers);
-        if let Some(first) = with_leftovers.first() {
-            warnings.push(format!(
-                "DDL may have removed rows or keys of {} without events, and consumers keep them. Remove them \
-                 there; `klamm connector snapshot {connector} {first}` does not, but ends this warning. With \
-                 klamm.snapshot.on.schema.change=true and skipped.operations=none, later DDL gives a new \
-                 snapshot after a truncate event, which ExtractNewRecordState would drop",
-                some_names(&with_leftovers)
-            ));
-        }
-        // This advice would publish the hidden columns of a withheld table.
-        let stale = known.names(|it| it.is_stale && !it.is_withheld);
-        if let Some(first) = stale.first() {
-            warnings.push(format!(
-                "DDL may have changed the rows of {} without events. Copy each again, as with `klamm connector \
-                 snapshot {connector} {first}`, or set klamm.snapshot.on.schema.change=true",
-                some_names(&stale)
-            ));
-        }
+        let mut warnings = known.warnings(connector);
         if self.is_known_encoded && self.known_text.is_none() {
             warnings.push(format!(
                 "The offset cannot list all tables, so those that are added or altered while the task is \
@@ -312,11 +372,20 @@ impl Ledger {
     }
 }
 
-/// Whether the table is copied after DDL. One whose snapshot the user has restricted is not.
+/// Whether the table is copied after DDL.
 fn repairs(table: &TableInfo, options: &Options) -> bool {
-    options.settings.flag(&ON_SCHEMA_CHANGE)
-        && table.is_in_snapshots
-        && !overrides(&options.settings).contains_key(&table.id())
+    options.settings.flag(&ON_SCHEMA_CHANGE) && is_unrestricted(table, options)
+}
+
+/// Whether the table is copied after it has lost large values, which is so by default too.
+fn restores_values(table: &TableInfo, options: &Options) -> bool {
+    let copies = options.snapshot_mode != SnapshotMode::NoData;
+    repairs(table, options) || (copies && is_unrestricted(table, options))
+}
+
+/// Whether the settings allow a snapshot of all its rows.
+fn is_unrestricted(table: &TableInfo, options: &Options) -> bool {
+    table.is_in_snapshots && !overrides(&options.settings).contains_key(&table.id())
 }
 
 fn is_exposed_by_new_name(table: &TableInfo, before: &Known, options: &Options) -> bool {
@@ -349,23 +418,6 @@ fn is_streamed_since_creation(table: &TableInfo, inventory: &Inventory, before: 
     let root_entry = inventory.published_by(table).and_then(|member| member.entry);
     let has_known_root = root_entry.is_some() && before.tables.values().any(|old| old.entry == root_entry);
     table.oid > before.newest && table.is_as_created && (is_for_all || has_known_root)
-}
-
-fn remember_gone(before: &Known, now: &mut Known) {
-    let mut gone: Vec<_> = before.tables.iter().filter(|(id, _)| !now.tables.contains_key(*id)).collect();
-    // Those that have just gone come first, and then the newest.
-    gone.sort_by_key(|(_, definition)| (definition.is_gone, std::cmp::Reverse(definition.oid)));
-    for (id, definition) in gone.into_iter().take(GONE_MAX) {
-        now.tables.insert(id.clone(), Definition::gone(definition.oid));
-    }
-}
-
-fn scope(inventory: &Inventory, options: &Options) -> u32 {
-    let mut parts = vec![inventory.publication.unwrap_or_default().oid.to_string()];
-    for setting in SCHEMAS.iter().chain(&TABLES) {
-        parts.push(options.text(setting).to_owned());
-    }
-    hash(&parts.join("\0"))
 }
 
 fn json<T: Serialize>(value: &T) -> Option<Arc<str>> {

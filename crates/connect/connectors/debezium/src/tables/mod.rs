@@ -1,12 +1,14 @@
 //! Which tables are published and copied.
 //!
 //! - `inventory`: the tables of the database; [`publishing`]: the statements that publish them
-//! - `definition`: what DDL has done to a table; `ledger`: the known tables, as the offset stores them
+//! - `definition`: what DDL has done to a table; `known`: the tables as the offset stores them
+//! - `ledger`: compares them with the catalog and the stream, and queues snapshots
 //! - `recent`: the DDL that a slot's older changes would undo
 //! - `signal`: requests of users; `queue`: the incremental snapshots that are not complete
 
 mod definition;
 mod inventory;
+mod known;
 mod ledger;
 pub mod publishing;
 mod queue;

@@ -203,10 +203,116 @@ fn an_unlogged_table_gives_a_warning_if_the_filters_include_it() {
     }
 }
 
+/// An inventory whose publication sends the changes of partitions under the name of table 1.
+fn partitioned(partitions: &[TableInfo]) -> Inventory {
+    let mut tables = inventory(&[&[TableInfo { is_partitioned: true, ..table(1) }], partitions].concat());
+    tables.publication.as_mut().expect("one for all tables").is_via_root = true;
+    tables
+}
+
+fn partition(oid: u32) -> TableInfo {
+    TableInfo { parent: Some(1), file: oid, is_as_created: true, ..table(oid) }
+}
+
+fn relation(oid: u32, name: &str) -> Relation {
+    Relation { oid, schema: "public".into(), name: name.into(), columns: Vec::new() }
+}
+
+#[test]
+fn a_partition_that_loses_its_rows_between_two_checks_is_noticed() {
+    let attached_empty = TableInfo { is_as_created: false, is_known_empty: true, ..partition(3) };
+    // The partitions at the second check, and whether the table is then truncated and copied.
+    let cases = [
+        ("created", vec![partition(2), partition(3)], false),
+        ("attached empty", vec![partition(2), attached_empty], false),
+        ("created and dropped", vec![partition(2)], true),
+        ("created and detached", vec![partition(2), TableInfo { parent: None, ..partition(3) }], true),
+        ("created and truncated", vec![partition(2), TableInfo { file: 9, ..partition(3) }], true),
+        ("attached again", vec![TableInfo { attached_by: 9, ..partition(2) }, partition(3)], true),
+    ];
+    let options = options(&REPAIRS);
+    for (name, partitions, is_repaired) in cases {
+        let mut ledger = Ledger::default();
+        ledger.observe(&partitioned(&[partition(2)]), &options);
+        ledger.note_streamed(&relation(1, "t1"), Some(3));
+        let mut ledger = reloaded(ledger);
+        ledger.observe(&partitioned(&partitions), &options);
+        let repair = ledger.queue.jobs.iter().find(|job| job.oid == 1);
+        assert_eq!(repair.map(|job| job.truncates), is_repaired.then_some(true), "{name}");
+    }
+}
+
+#[test]
+fn a_new_table_with_a_truncated_partition_is_truncated_too() {
+    let options = options(&REPAIRS);
+    let mut ledger = Ledger::default();
+    ledger.observe(&inventory(&[]), &options);
+    ledger.observe(&partitioned(&[TableInfo { file: 9, ..partition(2) }]), &options);
+    assert!(queued(&ledger) == [1] && ledger.queue.jobs[0].truncates);
+}
+
+#[test]
+fn a_lost_value_leads_to_a_snapshot_or_a_warning() {
+    for (mode, expected) in [("initial", (1, 0)), ("no_data", (0, 1))] {
+        let options = options(&[("snapshot.mode", mode)]);
+        let mut ledger = restarted(&[table(1)], &options);
+        ledger.note_lost_value(1);
+        let mut ledger = reloaded(ledger);
+        ledger.observe(&inventory(&[table(1)]), &options);
+        assert_eq!((queued(&ledger).len(), ledger.warnings("c").len()), expected);
+    }
+}
+
+#[test]
+fn a_table_that_was_copied_before_it_was_published_may_have_leftovers() {
+    let options = options(&[]);
+    let mut ledger = Ledger::default();
+    ledger.observe_for_snapshot(&inventory(&[TableInfo { is_logged: false, ..table(1) }]), &options);
+    ledger.observe(&inventory(&[table(1)]), &options);
+    assert!(ledger.warnings("c")[0].contains("consumers keep them"));
+}
+
+#[test]
+fn a_repeated_snapshot_withholds_a_renamed_table() {
+    let options = options(&[("column.exclude.list", "public.t1.*")]);
+    let renamed = [TableInfo { name: "archive".into(), ..table(1) }];
+    let mut ledger = reloaded(restarted(&[table(1)], &options));
+    ledger.observe_for_snapshot(&inventory(&renamed), &options);
+    assert!(ledger.withholds(&renamed[0]));
+}
+
+#[test]
+fn a_table_that_is_created_and_replaced_between_two_checks_is_noticed() {
+    let options = options(&[]);
+    for (oid, is_replaced) in [(2, false), (3, true)] {
+        let mut ledger = restarted(&[table(1)], &options);
+        ledger.note_streamed(&relation(2, "t2"), None);
+        let mut ledger = reloaded(ledger);
+        let created = TableInfo { name: "t2".into(), is_as_created: true, ..table(oid) };
+        ledger.observe(&inventory(&[table(1), created]), &options);
+        assert!(queued(&ledger).is_empty());
+        assert_eq!(ledger.warnings("c").concat().contains("consumers keep them"), is_replaced);
+    }
+}
+
+#[test]
+fn a_repeated_snapshot_warns_only_of_rows_that_it_cannot_remove() {
+    let options = options(&[]);
+    let altered = TableInfo { columns: table(1).columns[1..].to_vec(), ..table(1) };
+    let replaced = TableInfo { name: "t1".into(), ..table(2) };
+    for (present, count) in [(altered, 0), (replaced, 1)] {
+        let mut ledger = reloaded(restarted(&[table(1)], &options));
+        ledger.observe_for_snapshot(&inventory(&[present, table(3)]), &options);
+        assert_eq!((queued(&ledger).len(), ledger.warnings("c").len()), (0, count));
+    }
+}
+
 #[test]
 fn changes_of_a_replaced_table_lead_to_a_repair_of_its_successor() {
-    let (tables, options, mut ledger) = (inventory(&[table(2)]), options(&REPAIRS), Ledger::default());
-    ledger.observe(&tables, &options);
-    let dropped = Relation { oid: 1, schema: "public".into(), name: "t2".into(), columns: Vec::new() };
-    assert!(ledger.compare(&dropped, &tables, &options) && ledger.queue.jobs[0].truncates);
+    // After a migration has been undone, the successor is the older table.
+    for oid in [1, 3] {
+        let (tables, options, mut ledger) = (inventory(&[table(2)]), options(&REPAIRS), Ledger::default());
+        ledger.observe(&tables, &options);
+        assert!(ledger.compare(&relation(oid, "t2"), &tables, &options) && ledger.queue.jobs[0].truncates);
+    }
 }

@@ -119,7 +119,7 @@ impl Database {
 
     pub async fn open_in(&self, more: &[(&str, &str)], context: &Context) -> Result<Task, Failure> {
         let source = PostgresSource::open(&settings(self.properties(more)), context).await?;
-        Ok(Task { source, offset: None, waiting: VecDeque::new() })
+        Ok(Task { source, offset: None, stored: None, waiting: VecDeque::new() })
     }
 }
 
@@ -135,6 +135,8 @@ pub struct Task {
     pub source: PostgresSource,
     /// The last one that a batch has had.
     pub offset: Option<Fields>,
+    /// The last one whose commit the source has requested. A crash can lose all later ones.
+    pub stored: Option<Fields>,
     waiting: VecDeque<Record>,
 }
 
@@ -143,6 +145,9 @@ impl Task {
         let mut batch = Batch::default();
         self.source.poll(&mut batch).await?;
         self.offset = batch.offsets.pop().and_then(|it| it.offset).or(self.offset.take());
+        if batch.requests_commit {
+            self.stored.clone_from(&self.offset);
+        }
         Ok(batch.records)
     }
 
@@ -157,6 +162,22 @@ impl Task {
             let records = self.poll().await.expect("a poll");
             self.waiting.extend(records);
         }
+    }
+
+    pub fn is_copying(&self) -> bool {
+        self.offset.as_ref().is_some_and(|offset| offset.get("klamm_snapshots").is_some())
+    }
+
+    /// The records until snapshots have been queued and completed.
+    pub async fn until_copied(&mut self) -> Vec<Record> {
+        let (start, mut records) = (Instant::now(), Vec::new());
+        for expected in [true, false] {
+            while self.is_copying() != expected {
+                assert!(start.elapsed() < PATIENCE, "after {} records", records.len());
+                records.extend(self.poll().await.expect("a poll"));
+            }
+        }
+        records
     }
 
     pub async fn commit(&mut self) {

@@ -23,4 +23,4 @@ pub use literals::{array_elements, from_hex};
 pub use mapping::{TypeInfo, form_of};
 pub use modes::{BinaryMode, DecimalMode, Modes, TimeMode};
 pub use schemas::{optional, required, semantic};
-pub use substitutes::{default_of, placeholder_of, uuid_text, zero_of};
+pub use substitutes::{default_of, placeholder_of, zero_of};

@@ -1,5 +1,6 @@
 //! Values that no row contains: defaults of schemas, zeros for missing values, and placeholders for unchanged ones.
 
+use klamm_connect_api::placeholder::name_uuid;
 use klamm_connect_api::{Bytes, Decimal, Type, Value};
 
 use super::codec::Codec;
@@ -126,7 +127,7 @@ pub fn placeholder_of(codec: &Codec, placeholder: &Bytes) -> Option<Value> {
     // An array of numbers gets one element for each byte of the placeholder, as a signed byte of Java.
     let numbers = |make: fn(i8) -> Value| placeholder.iter().map(|byte| make(byte.cast_signed())).collect();
     Some(Value::Array(match (&element_schema.kind, element_schema.name.as_deref()) {
-        (_, Some("io.debezium.data.Uuid")) => vec![uuid_of(placeholder).into()],
+        (_, Some("io.debezium.data.Uuid")) => vec![name_uuid(placeholder).into()],
         (Type::Int32, None | Some("io.debezium.time.Date")) => numbers(|byte| i32::from(byte).into()),
         (Type::Int64, None) => numbers(|byte| i64::from(byte).into()),
         _ => vec![scalar_placeholder(element_form, placeholder)?],
@@ -145,22 +146,6 @@ fn scalar_placeholder(form: &Form, placeholder: &Bytes) -> Option<Value> {
         Form::HstoreJson => Some(json_object(&[(text.clone(), text)]).into()),
         _ => None,
     }
-}
-
-/// The UUID of version 3 (Java: `UUID.nameUUIDFromBytes`).
-fn uuid_of(name: &[u8]) -> String {
-    uuid_text(klamm_security::md5::md5(name), 3)
-}
-
-/// The text of a UUID of this version, with the other bits from `bits`.
-pub fn uuid_text(bits: u128, version: u128) -> String {
-    const VERSION_SHIFT: u32 = 76;
-    const VARIANT_SHIFT: u32 = 62;
-    const RESERVED_BITS: u128 = (0xf << VERSION_SHIFT) | (0b11 << VARIANT_SHIFT);
-    const RFC_VARIANT: u128 = 0b10 << VARIANT_SHIFT;
-    let uuid = (bits & !RESERVED_BITS) | (version << VERSION_SHIFT) | RFC_VARIANT;
-    let digits = format!("{uuid:032x}");
-    [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-")
 }
 
 #[cfg(test)]

@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
+use klamm_connect_api::placeholder::Placeholders;
 use klamm_connect_api::{Problem, Setting, Settings};
 
 use super::format::Encoding;
 use super::names::Names;
-use super::placeholder::Placeholders;
 use super::settings::{
     BATCH_SIZE, CREATES, DEBEZIUM_TYPES, DELETES, EVOLVES, INSERT_MODE, OFFSETS_TABLE, PK_FIELDS, PK_MODE,
     PLACEHOLDER, ROUNDS, TRIMS_LOG, USES_DEFAULTS, WHITELIST,

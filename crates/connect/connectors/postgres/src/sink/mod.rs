@@ -2,7 +2,7 @@
 //!
 //! - `task`: the connector; `writer`: its transactions; `refusals`: the search for bad records; `offsets`: exactly-once
 //! - `settings`: their table; `config`: their values; `url`: the connection's; `names`: names of tables and columns
-//! - `shape`: the fields that a record has; `fields`: those that are written; `placeholder`: unchanged TOAST values
+//! - `shape`: the fields that a record has; `fields`: those that are written
 //! - `layout`: fields with their columns; `sql`: their statement; `tables`: known layouts
 //! - `catalog`: existing tables; `ddl`: new tables and columns
 //! - `format`: types of fields and columns; `text`, `time`, `json`: values as text; `zone`: local times
@@ -22,7 +22,6 @@ mod json;
 mod layout;
 mod names;
 mod offsets;
-mod placeholder;
 mod plan;
 mod refusals;
 mod rows;

@@ -9,26 +9,16 @@ use klamm_connect_postgres::connection::Connection;
 use serde_json::json;
 
 use crate::PostgresSource;
-use crate::tests::server::{Database, ITEMS, PATIENCE, Task, context, operations, run, settings};
+use crate::tests::server::{Database, ITEMS, PATIENCE, context, operations, run, settings};
 
 const NO_DATA: (&str, &str) = ("snapshot.mode", "no_data");
 const SMALL_CHUNKS: (&str, &str) = ("incremental.snapshot.chunk.size", "16");
-
-fn is_copying(task: &Task) -> bool {
-    task.offset.as_ref().is_some_and(|offset| offset.get("klamm_snapshots").is_some())
-}
-
-/// The records until snapshots have been queued and completed.
-async fn until_copied(task: &mut Task) -> Vec<Record> {
-    let (start, mut records) = (Instant::now(), Vec::new());
-    for expected in [true, false] {
-        while is_copying(task) != expected {
-            assert!(start.elapsed() < PATIENCE, "after {} records", records.len());
-            records.extend(task.poll().await.expect("a poll"));
-        }
-    }
-    records
-}
+const REPAIRS: [(&str, &str); 4] = [
+    ("publication.autocreate.mode", "filtered"),
+    ("skipped.operations", "none"),
+    ("klamm.snapshot.on.schema.change", "true"),
+    ("klamm.catalog.check.interval.ms", "1"),
+];
 
 /// The column `n` and the length of `large` for each id, as a sink keeps them.
 fn replay(records: &[Record]) -> Vec<String> {
@@ -66,7 +56,7 @@ async fn copy_randomly(rng: &mut SeededRng) {
         assert_eq!(answer.ok(), is_accepted.then_some(arguments));
     }
     let (start, mut log) = (Instant::now(), Vec::new());
-    while is_copying(&task) || !operations(&log).contains('r') {
+    while task.is_copying() || !operations(&log).contains('r') {
         assert!(start.elapsed() < PATIENCE);
         let id = 1 + rng.below(60);
         let sql = format!(
@@ -75,7 +65,7 @@ async fn copy_randomly(rng: &mut SeededRng) {
         );
         database.sql(&sql).await;
         log.extend(task.poll().await.expect("a poll"));
-        if is_copying(&task) && rng.below(8) == 0 {
+        if task.is_copying() && rng.below(8) == 0 {
             let stored = task.offset.take();
             task.source.close().await;
             task = database.open(&more, stored.as_ref()).await.expect("a task");
@@ -114,7 +104,7 @@ fn later_tables_altered_tables_and_signals_lead_to_snapshots() {
             (signal, 7),
         ] {
             database.sql(sql).await;
-            assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(count), "{sql}");
+            assert_eq!(operations(&task.until_copied().await), "r".repeat(count), "{sql}");
         }
         database
             .sql("CREATE TABLE keyless AS SELECT 1 n; UPDATE keyless SET n = 2; DELETE FROM zz_marker")
@@ -123,6 +113,79 @@ fn later_tables_altered_tables_and_signals_lead_to_snapshots() {
         assert!(
             database.sql("SELECT FROM pg_replication_slots WHERE slot_name = 'cdc_later'").await.is_empty()
         );
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_table_that_is_replaced_after_a_crash_is_truncated() {
+    run(async {
+        let mut database = Database::create("replaced", ITEMS).await;
+        let mut task = database.open(&REPAIRS, None).await.expect("a task");
+        task.until_marker().await;
+        // The rows of the first table come from the first snapshot, and those of the second from a later one.
+        for table in ["items", "later"] {
+            let stored = task.stored.take();
+            task.source.close().await;
+            database.sql(&format!("DROP TABLE {table}; CREATE TABLE {table} (id int PRIMARY KEY)")).await;
+            task = database.open(&REPAIRS, stored.as_ref()).await.expect("a task");
+            assert!(operations(&task.until_copied().await).contains('t'), "{table}");
+            if table == "items" {
+                database.sql("CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (1)").await;
+                assert_eq!(operations(&task.until_copied().await), "r");
+            }
+        }
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_partition_that_no_check_has_seen_is_repaired_when_it_is_gone() {
+    run(async {
+        let setup = "CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY LIST (id);
+            CREATE TABLE one PARTITION OF parted FOR VALUES IN (1); INSERT INTO parted VALUES (1)";
+        let mut database = Database::create("brief", setup).await;
+        let more = [&REPAIRS[..], &[("publish.via.partition.root", "true")]].concat();
+        let mut task = database.open(&more, None).await.expect("a task");
+        task.until_marker().await;
+        let brief = "CREATE TABLE two PARTITION OF parted FOR VALUES IN (2);
+            INSERT INTO parted VALUES (2); DROP TABLE two";
+        database.sql(brief).await;
+        assert_eq!(operations(&task.until_copied().await), "ctr");
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn only_an_attached_partition_with_rows_leads_to_a_snapshot() {
+    run(async {
+        let setup = "CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY LIST (id);
+            CREATE TABLE one (LIKE parted); CREATE TABLE two (LIKE parted); INSERT INTO two VALUES (2)";
+        let mut database = Database::create("attached", setup).await;
+        let lists = [
+            ("publish.via.partition.root", "true"),
+            ("table.include.list", "public.parted,public.zz_marker"),
+        ];
+        let more = [&REPAIRS[..], &lists].concat();
+        let mut task = database.open(&more, None).await.expect("a task");
+        task.until_marker().await;
+        for (partition, is_copied) in [("one FOR VALUES IN (1)", false), ("two FOR VALUES IN (2)", true)] {
+            let stored = task.offset.take();
+            task.source.close().await;
+            database.sql(&format!("ALTER TABLE parted ATTACH PARTITION {partition}")).await;
+            // A start checks the catalog before its first batch.
+            task = database.open(&more, stored.as_ref()).await.expect("a task");
+            while task.offset.is_none() {
+                task.poll().await.expect("a poll");
+            }
+            assert_eq!(task.is_copying(), is_copied, "{partition}");
+        }
+        task.source.close().await;
+        database.drop_slots().await;
     });
 }
 
@@ -160,7 +223,7 @@ fn the_first_snapshot_gives_way_to_ddl() {
             task.source.paused().await.expect("a pause");
             database.sql("SELECT pg_sleep(0.05)").await;
         }
-        assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(60));
+        assert_eq!(operations(&task.until_copied().await), "r".repeat(60));
         task.source.close().await;
         database.drop_slots().await;
     });
@@ -189,7 +252,7 @@ fn a_truncate_event_precedes_the_snapshot_if_ddl_may_have_removed_keys() {
         ] {
             database.sql(sql).await;
             let expected = format!("{first}{}", "r".repeat(count));
-            assert_eq!(operations(&until_copied(&mut task).await), expected, "{sql}");
+            assert_eq!(operations(&task.until_copied().await), expected, "{sql}");
         }
         task.source.close().await;
         database.drop_slots().await;
@@ -219,7 +282,7 @@ fn older_changes_after_a_new_snapshot_are_repaired_or_give_a_warning() {
             assert!(warnings.concat().contains(warning), "{ddl}: {warnings:?}");
             task.source.close().await;
             let mut task = database.open(&repairs, None).await.expect("a task");
-            let mut records = until_copied(&mut task).await;
+            let mut records = task.until_copied().await;
             records.retain(|record| record.topic.ends_with("items"));
             let rows = "r".repeat(60);
             assert_eq!(operations(&records), format!("{rows}{expected}{rows}"), "{ddl}");
@@ -248,7 +311,7 @@ fn configured_keys_sort_a_snapshot_and_give_a_warning_unless_they_are_unique() {
             let action = Action { name: "snapshot".into(), arguments, sources: Vec::new() };
             assert_eq!(PostgresSource::act(&action, &given, &context(None)).await.is_ok(), is_accepted);
         }
-        assert_eq!(operations(&until_copied(&mut task).await), "r".repeat(20));
+        assert_eq!(operations(&task.until_copied().await), "r".repeat(20));
         task.source.close().await;
         database.drop_slots().await;
     });
@@ -267,7 +330,7 @@ fn the_changes_of_a_renamed_partitioned_table_follow_its_snapshot() {
         database.step("INSERT INTO former VALUES (1)").await;
         task.until_marker().await;
         database.sql("ALTER TABLE former RENAME TO present").await;
-        until_copied(&mut task).await;
+        task.until_copied().await;
         database.step("INSERT INTO present VALUES (2)").await;
         assert_eq!(&*task.until_marker().await[0].topic, "shop.public.present");
         task.source.close().await;

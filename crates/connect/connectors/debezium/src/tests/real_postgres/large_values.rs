@@ -88,6 +88,20 @@ fn a_new_definition_loses_only_the_values_that_it_removes() {
 
 #[test]
 #[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_snapshot_restores_the_values_that_a_rename_has_hidden() {
+    run(async {
+        let mut database = Database::create("restored", LARGE).await;
+        let mut task = database.open(&[], None).await.expect("a task");
+        task.until_marker().await;
+        database.sql(&with_table("UPDATE T SET n = 1 WHERE id = 'a'; ALTER TABLE T RENAME id TO k")).await;
+        assert_eq!(lengths(&task.until_copied().await), [LOST, WHOLE, WHOLE, WHOLE]);
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
 fn a_table_has_the_rows_of_its_partitions_but_not_of_its_children() {
     let child = "CREATE TABLE child () INHERITS (\"it's\"); INSERT INTO child VALUES ('a', 0, '{1}')";
     let root = "DROP TABLE child; CREATE TABLE root (LIKE T INCLUDING ALL) PARTITION BY LIST (id);

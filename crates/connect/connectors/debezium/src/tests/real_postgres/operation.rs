@@ -254,6 +254,22 @@ fn the_publication_follows_its_mode_and_a_snapshot_at_each_start_loses_no_delete
 
 #[test]
 #[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_probe_warns_if_the_default_publishes_later_tables() {
+    run(async {
+        let database = Database::create("later_tables", "").await;
+        let mode = "publication.autocreate.mode";
+        for (more, is_warned) in
+            [(&[][..], true), (&[(mode, "filtered")], false), (&[(mode, "all_tables")], false)]
+        {
+            let context = context(None);
+            assert_eq!(PostgresSource::probe(&settings(database.properties(more)), &context).await, []);
+            assert_eq!(context.warnings.all().concat().contains("also later ones"), is_warned, "{more:?}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
 fn the_probe_does_not_advise_a_requested_identity() {
     run(async {
         let database =

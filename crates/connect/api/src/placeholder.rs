@@ -1,8 +1,14 @@
-//! The values that Debezium writes for a TOAST value that an update has not changed.
+//! The values that Debezium writes for a large value that an update has not changed. The source for PostgreSQL
+//! writes them, and the sinks must recognise them.
 
+use bytes::Bytes;
 use klamm_base::base64;
-use klamm_connect_api::{Bytes, Value};
-use klamm_security::md5::md5;
+use md5::{Digest, Md5};
+
+use crate::data::Value;
+
+/// The version of UUIDs that are derived from a name with MD5.
+const NAME_UUID_VERSION: u128 = 3;
 
 /// All forms of the placeholder: one for each type that has it, and those that JSON without a schema turns
 /// them into.
@@ -14,25 +20,23 @@ impl Placeholders {
         if text.is_empty() {
             return Placeholders(Vec::new());
         }
-        // A text, bytes, and bytes in JSON without a schema.
-        let scalars: [Value; 3] = [
+        let scalars: [Value; 5] = [
             text.into(),
             Bytes::copy_from_slice(text.as_bytes()).into(),
+            // Bytes in JSON without a schema.
             base64::encode(text.as_bytes()).into(),
+            // Both forms of hstore.
+            format!(r#"{{"{text}":"{text}"}}"#).into(),
+            Value::Map(vec![(text.into(), text.into())]),
         ];
         let mut all = scalars.to_vec();
         // An array has the placeholder as its only element, and an array of UUIDs has one that is derived
         // from it.
-        for scalar in scalars {
-            all.push(Value::Array(vec![scalar]));
-        }
-        all.push(Value::Array(vec![Value::from(name_uuid(text))]));
+        all.extend(scalars.map(|scalar| Value::Array(vec![scalar])));
+        all.push(Value::Array(vec![name_uuid(text.as_bytes()).into()]));
         // An array of integers has one element for each byte.
         all.push(Value::Array(text.bytes().map(|byte| Value::Int32(byte.cast_signed().into())).collect()));
         all.push(Value::Array(text.bytes().map(|byte| Value::Int64(byte.cast_signed().into())).collect()));
-        // Both forms of hstore.
-        all.push(Value::Map(vec![(text.into(), text.into())]));
-        all.push(format!(r#"{{"{text}":"{text}"}}"#).into());
         Placeholders(all)
     }
 
@@ -42,13 +46,20 @@ impl Placeholders {
     }
 }
 
-/// The UUID of version 3, as Java's `UUID.nameUUIDFromBytes`.
-fn name_uuid(text: &str) -> String {
-    const VERSION_AND_VARIANT_MASK: u128 = (0xf << 76) | (0b11 << 62);
-    const VERSION_AND_VARIANT: u128 = (3 << 76) | (0b10 << 62);
-    let bits = (md5(text.as_bytes()) & !VERSION_AND_VARIANT_MASK) | VERSION_AND_VARIANT;
-    let hex = format!("{bits:032x}");
-    [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
+/// The UUID of a name, as Java's `UUID.nameUUIDFromBytes` makes it.
+pub fn name_uuid(name: &[u8]) -> String {
+    uuid_text(u128::from_be_bytes(Md5::digest(name).into()), NAME_UUID_VERSION)
+}
+
+/// The text of a UUID of this version, with the other bits from `bits`.
+pub fn uuid_text(bits: u128, version: u128) -> String {
+    const VERSION_SHIFT: u32 = 76;
+    const VARIANT_SHIFT: u32 = 62;
+    const RESERVED_BITS: u128 = (0xf << VERSION_SHIFT) | (0b11 << VARIANT_SHIFT);
+    const RFC_VARIANT: u128 = 0b10 << VARIANT_SHIFT;
+    let uuid = (bits & !RESERVED_BITS) | (version << VERSION_SHIFT) | RFC_VARIANT;
+    let digits = format!("{uuid:032x}");
+    [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-")
 }
 
 #[cfg(test)]
