@@ -5,10 +5,11 @@
 //! ```
 //!
 //! - `session`: the loop; `encoded`: the bytes of a batch; `destinations`: its topics; `sending`: its way to the producer
-//! - `output`: the producer and its transactions; `submitted`: what is acknowledged
+//! - `limits`: the sizes that topics accept; `output`: the producer and its transactions; `submitted`: what is acknowledged
 
 mod destinations;
 mod encoded;
+mod limits;
 mod output;
 mod sending;
 mod session;

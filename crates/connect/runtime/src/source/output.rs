@@ -10,6 +10,7 @@ use klamm_client_core::runtime::BoxFuture;
 use klamm_connect_api::Failure;
 use tokio::time::Instant;
 
+use super::limits::Limits;
 use crate::config::clients::Client;
 use crate::config::common::{BOUNDARY, BOUNDARY_INTERVAL, TRANSFORMS};
 use crate::config::connector::ConnectorConfig;
@@ -75,6 +76,7 @@ impl Boundary {
 /// The producer of a source's task, with the state of its transaction.
 pub struct Output {
     pub producer: Producer,
+    pub limits: Limits,
     /// Maximum size of the records without a result. It is so far below `buffer.memory` that sending seldom waits for memory.
     pub waiting_bytes_max: usize,
     boundary: Boundary,
@@ -119,12 +121,13 @@ impl Output {
             properties.with_transactional_id(transactional_id.as_deref()).producer()?;
         options.create_topics = !creates_its_topics(config);
         let waiting_bytes_max = options.buffer_memory / 4;
+        let limits = Limits::new(cluster.clone(), &options);
         let mut producer = Producer::start(cluster, options);
         if transactional_id.is_some() {
             producer.init_transactions().await.map_err(|fault| transaction_failure(&fault))?;
         }
         let uncommitted_since = if transactional_id.is_some() { None } else { Some(Instant::now()) };
-        Ok(Output { producer, waiting_bytes_max, boundary: Boundary::of(config), uncommitted_since })
+        Ok(Output { producer, limits, waiting_bytes_max, boundary: Boundary::of(config), uncommitted_since })
     }
 
     pub fn is_transactional(&self) -> bool {

@@ -1,15 +1,17 @@
 //! Passes encoded records to the producer.
 //!
 //! A producer goes on after a record that the broker refuses, so later ones overtake it, and each restart repeats
-//! them. The usual cause is its size. So outside a transaction, a large record is sent alone.
+//! them. The usual cause is its size. So outside a transaction, a record that may be too large for its
+//! topic is sent alone: the next one waits for its result.
 
 use std::future::ready;
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
 use klamm_client_core::Producer;
-use klamm_client_core::producer::{Delivered, ProduceFault, RecordRef};
+use klamm_client_core::producer::{Delivered, Deliveries, ProduceFault, RecordRef};
 use klamm_connect_api::{Failure, LocalFuture};
+use tokio::time::Instant;
 
 use super::destinations::Destinations;
 use super::encoded::{Encoded, EncodedRecord};
@@ -21,9 +23,6 @@ use crate::errors::kinds::{produce_failure, unskippable};
 use crate::errors::policy::Policy;
 use crate::event::TaskId;
 use crate::setup::Setup;
-
-/// Half of a topic's default limit. Such a record nearly fills a request, so waiting for it costs little.
-const LARGE_BYTES: usize = 512 * 1024;
 
 type Results = Vec<Result<Delivered, ProduceFault>>;
 
@@ -50,45 +49,64 @@ impl Sender {
     pub async fn send(
         &mut self,
         encoded: &Encoded,
-        output: &Output,
+        output: &mut Output,
         policy: &Policy,
         submitted: &mut SubmittedRecords,
     ) -> Result<bool, Failure> {
-        let is_alone = |record: &EncodedRecord| record.size >= LARGE_BYTES && !output.is_transactional();
+        let now = Instant::now();
         let headers = encoded.headers();
         let mut failed: Vec<&Arc<str>> = Vec::new();
-        for part in encoded.records.chunk_by(|a, b| a.topic == b.topic && !is_alone(a) && !is_alone(b)) {
-            let topic = &part[0].topic;
-            if failed.iter().any(|other| *other == topic || !submitted.has_independent_topics) {
-                continue;
+        for mut rest in encoded.records.chunk_by(|a, b| a.topic == b.topic) {
+            let topic = &rest[0].topic;
+            let records = Vec::from_iter(rest.iter().map(|record| encoded.record(record, &headers)));
+            while !rest.is_empty() {
+                if failed.iter().any(|other| *other == topic || !submitted.has_independent_topics) {
+                    break;
+                }
+                self.destinations.prepare(topic).await?;
+                let unsent = &records[records.len() - rest.len()..];
+                let safe_count = count_safe(topic, unsent, output, now).await;
+                let (part, later) = rest.split_at(safe_count.max(1));
+                rest = later;
+                let results = match output.producer.send_all(topic, &unsent[..part.len()]).await {
+                    Ok(sent) if safe_count == 0 => {
+                        Box::pin(self.await_alone(topic, unsent[0], sent, output)).await?
+                    }
+                    Ok(sent) => {
+                        submitted.push_records(run_of(part, sent.results()));
+                        continue;
+                    }
+                    Err(fault) if submitted.has_independent_topics => vec![Err(fault); part.len()],
+                    Err(fault) => {
+                        let failure = unskippable(produce_failure(&fault));
+                        return Err(failure.context(format!("cannot write to the topic {topic}")));
+                    }
+                };
+                if let Some(Err(fault)) = results.first()
+                    && !policy.skips(&produce_failure(fault))
+                {
+                    failed.push(topic);
+                }
+                submitted.push_records(run_of(part, Box::pin(ready(results))));
             }
-            self.destinations.prepare(topic).await?;
-            let records: Vec<RecordRef<'_>> =
-                part.iter().map(|record| encoded.record(record, &headers)).collect();
-            let results = match output.producer.send_all(topic, &records).await {
-                Ok(sent) if is_alone(&part[0]) => {
-                    output.producer.flush().await;
-                    let results = sent.results().await;
-                    Box::pin(self.compress_if_too_large(topic, &records, results)).await?
-                }
-                Ok(sent) => {
-                    submitted.push_records(run_of(part, sent.results()));
-                    continue;
-                }
-                Err(fault) if submitted.has_independent_topics => vec![Err(fault); part.len()],
-                Err(fault) => {
-                    let failure = unskippable(produce_failure(&fault));
-                    return Err(failure.context(format!("cannot write to the topic {topic}")));
-                }
-            };
-            if let Some(Err(fault)) = results.first()
-                && !policy.skips(&produce_failure(fault))
-            {
-                failed.push(topic);
-            }
-            submitted.push_records(run_of(part, Box::pin(ready(results))));
         }
         Ok(failed.is_empty())
+    }
+
+    /// Waits for the result of a record that was sent alone.
+    async fn await_alone(
+        &mut self,
+        topic: &str,
+        record: RecordRef<'_>,
+        sent: Deliveries,
+        output: &mut Output,
+    ) -> Result<Results, Failure> {
+        output.producer.flush().await;
+        let results = sent.results().await;
+        if results.iter().all(Result::is_ok) {
+            output.limits.note_accepted(topic, record.size());
+        }
+        self.compress_if_too_large(topic, &[record], results).await
     }
 
     /// A topic's limit applies after compression, so MirrorMaker can read records that are far above it.
@@ -122,6 +140,16 @@ impl Sender {
             Err(fault) => Ok(vec![Err(fault)]),
         }
     }
+}
+
+/// Number of records before the first one that has to be sent alone.
+async fn count_safe(topic: &Arc<str>, records: &[RecordRef<'_>], output: &mut Output, now: Instant) -> usize {
+    // A refusal aborts the whole transaction, with the records that have overtaken the refused one.
+    if output.is_transactional() {
+        return records.len();
+    }
+    let safe_bytes = output.limits.safe_bytes(topic, now).await;
+    records.iter().take_while(|record| record.size() <= safe_bytes).count()
 }
 
 fn run_of(records: &[EncodedRecord], results: LocalFuture<'static, Results>) -> Run {

@@ -199,12 +199,17 @@ impl Source for Numbers {
         if let Some(topic) = self.settings.optional(&TOPIC) {
             let marks = [("bad", "!"), ("outage", "?")];
             let prefix = marks.iter().find(|(what, _)| happens(what)).map_or("", |(_, mark)| mark);
-            let padding = if happens("large") { " ".repeat(2_000_000) } else { String::new() };
+            let paddings = [("large", 2_000_000), ("wide", 3000)];
+            let width = paddings.iter().find(|(what, _)| happens(what)).map_or(0, |(_, width)| *width);
+            let padding = " ".repeat(width);
             let mut record =
                 Record::new(topic, SchemaAndValue::schemaless(format!("{prefix}{next}{padding}")));
             record.key = SchemaAndValue::schemaless(format!("key {next}"));
             record.headers.push(Header { key: "h".into(), value: SchemaAndValue::schemaless("v") });
             batch.push_tracked(record, next.unsigned_abs());
+            if happens("followed") {
+                batch.push(Record::new(topic, SchemaAndValue::schemaless(format!("after {next}"))));
+            }
         }
         batch.set_offset(&partition(), Fields::default().with("n", next));
         batch.ends_transaction = next % 3 == 0;

@@ -15,9 +15,9 @@ use crate::tests::harness::*;
 use crate::tests::plugins::{journal, note};
 use crate::topics::admin::partition_count;
 
-const EXACTLY_ONCE: &str = "exactly.once.source.support=enabled\n";
+pub const EXACTLY_ONCE: &str = "exactly.once.source.support=enabled\n";
 
-fn source(site: &Site, lines: &str) -> Properties {
+pub fn source(site: &Site, lines: &str) -> Properties {
     let creation = "topic.creation.default.partitions=1\ntopic.creation.default.replication.factor=1";
     properties(&format!("connector.class=Numbers\ntopic={}\n{creation}\n{lines}", site.name))
 }
@@ -219,4 +219,23 @@ async fn a_record_above_the_limit_of_its_topic_is_compressed_and_keeps_its_place
     noted(name, "committed 3").await;
     let values = site.values(name, "3").await;
     assert_eq!(values.iter().map(String::len).collect::<Vec<_>>(), [1, 2_000_001, 1]);
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn no_record_overtakes_a_small_one_that_is_too_large() {
+    for (test, limit) in [
+        ("of-topic", "topic.creation.default.max.message.bytes=1000"),
+        ("of-producer", "producer.override.max.request.size=1000"),
+    ] {
+        let site = Site::new(test);
+        let mut harness = site.worker("").await;
+        let lines = format!("script=wide@2,followed@2\nproducer.override.compression.type=none\n{limit}");
+        let config = source(&site, &lines);
+        harness.start_task(id(&site.name, 0), &config, None);
+        harness.expect(&[Running, Failed]).await;
+        assert_eq!(harness.offsets(&site.name, &config).await, "[{offset:{n:1},partition:{id:1,table:t}}]");
+        site.write(1, &["end"]).await;
+        assert_eq!(site.values(&site.name, "end").await, ["1", "end"], "{test}");
+    }
 }
