@@ -15,7 +15,8 @@ use klamm_connect_api::plugin::erased::Attempt;
 use klamm_connect_api::{Failure, Fields, Origin, SinkOffsets};
 
 use super::json::{self, Entry};
-use super::store::Store;
+use super::store::{MARK, Store};
+use super::table::Ambiguous;
 use crate::config::classes::ConnectorType;
 use crate::config::clients::{Client, ClientProperties};
 use crate::config::common::OFFSETS_TOPIC;
@@ -23,7 +24,6 @@ use crate::config::connector::ConnectorConfig;
 use crate::config::worker_table::BOOTSTRAP_SERVERS;
 use crate::errors::kinds::{produce_failure, transaction_failure, unskippable};
 use crate::topics::access::{Access, InternalTopic};
-use crate::topics::follower::Follower;
 use crate::topics::writer;
 
 /// Maximum time for which a commit waits for its copy in the worker's store.
@@ -121,34 +121,45 @@ impl ConnectorOffsets {
 
     fn look_up(&self, partition: &Fields) -> Result<Option<Fields>, Failure> {
         let key = json::key(&self.connector, partition)?;
-        match self.stores().find_map(|store| store.table().get(&key)) {
-            Some(value) => json::fields(&json::parse(&value)?),
-            None => Ok(None),
-        }
-    }
-
-    /// Reads the stores to their ends, and returns all offsets of the connector.
-    pub async fn all(&self) -> Result<Vec<StoredOffset>, Failure> {
-        self.refresh().await?;
-        let mut found = BTreeMap::default();
-        for (key, value) in self.stores().flat_map(|store| store.table().entries()) {
-            if let Some(partition) = json::partition_of(&key, &self.connector) {
-                let canonical = json::canonical(&key);
-                found.entry(canonical).or_insert(StoredOffset { key, partition, value });
+        for store in self.stores() {
+            let found = store.table().get(&key);
+            if let Some(value) = found.map_err(|values| ambiguous(&self.connector, partition, values))? {
+                return json::fields(&json::parse(&value)?);
             }
         }
-        Ok(found.into_values().collect())
+        Ok(None)
+    }
+
+    /// Reads the stores to their ends, and returns all offsets of the connector. If that of a partition is
+    /// ambiguous, its values follow each other.
+    pub async fn all(&self) -> Result<Vec<StoredOffset>, Failure> {
+        self.refresh().await?;
+        let mut found = BTreeMap::new();
+        for store in self.stores() {
+            let mut of_store: BTreeMap<Vec<u8>, Vec<StoredOffset>> = BTreeMap::new();
+            let entries = store.table().entries();
+            for (key, value) in entries {
+                if let Some(partition) = json::partition_of(&key, &self.connector) {
+                    let canonical = json::canonical(&key);
+                    of_store.entry(canonical).or_default().push(StoredOffset { key, partition, value });
+                }
+            }
+            for (canonical, offsets) in of_store {
+                found.entry(canonical).or_insert(offsets);
+            }
+        }
+        Ok(found.into_values().flatten().collect())
     }
 
     /// The key that the same partition was last stored with, so that a Java worker finds it.
     pub fn known_spelling(&self, key: Bytes) -> Bytes {
-        self.stores().find_map(|store| store.table().spellings(&key).pop()).unwrap_or(key)
+        self.stores().find_map(|store| store.table().spelling(&key)).unwrap_or(key)
     }
 
     /// Stores offsets without a transaction.
     pub async fn write(&self, entries: Vec<Entry>) -> Result<(), Failure> {
         let copies = self.remove_copies(&entries).await?;
-        write_to(self.primary_store(), &self.producer, entries).await?;
+        self.primary_store().write(&self.producer, entries).await?;
         self.write_copies(copies).await;
         Ok(())
     }
@@ -159,7 +170,7 @@ impl ConnectorOffsets {
         let store = self.primary_store();
         let topic = store.topic().ok_or_else(|| Failure::fatal("transactions need a topic of offsets"))?;
         let entries = store.table().with_other_spellings(entries);
-        let sent = writer::send(topic, producer, entries).await;
+        let sent = writer::send(topic, producer, entries, &[MARK]).await;
         let deliveries = sent.map_err(|fault| unskippable(produce_failure(&fault)))?;
         // If one of these records fails, the commit fails too, so their own results are not needed.
         drop(deliveries);
@@ -183,34 +194,32 @@ impl ConnectorOffsets {
         let copies: &[Entry] = if self.connector_store.is_some() { entries } else { &[] };
         let (tombstones, values): (Vec<Entry>, Vec<Entry>) =
             copies.iter().cloned().partition(|(_, value)| value.is_none());
-        write_to(&self.worker_store, &self.copy_producer, tombstones).await?;
+        self.worker_store.write(&self.copy_producer, tombstones).await?;
         Ok(values)
     }
 
     /// A failure is harmless, because the connector's topic takes precedence.
     async fn write_copies(&self, copies: Vec<Entry>) {
-        let written = write_to(&self.worker_store, &self.copy_producer, copies);
+        let written = self.worker_store.write(&self.copy_producer, copies);
         let _ = tokio::time::timeout(COPY_TIMEOUT, written).await;
     }
 }
 
-async fn write_to(store: &Store, producer: &OnceCell<Producer>, entries: Vec<Entry>) -> Result<(), Failure> {
-    match store.follower() {
-        Some(follower) if !entries.is_empty() => {
-            let entries = store.table().with_other_spellings(entries);
-            follower.write_with(started(producer, follower)?, entries).await
-        }
-        _ => store.write(entries).await,
-    }
-}
-
-/// The producer in `cell`, which the first call starts.
-fn started<'a>(cell: &'a OnceCell<Producer>, follower: &Follower) -> Result<&'a Producer, Failure> {
-    if let Some(producer) = cell.get() {
-        return Ok(producer);
-    }
-    let producer = follower.new_producer()?;
-    Ok(cell.get_or_init(|| producer))
+/// Either value could skip records, so only the user can choose.
+fn ambiguous(connector: &str, partition: &Fields, Ambiguous(values): Ambiguous) -> Failure {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let partition = text(&json::value(partition).unwrap_or_default());
+    let values = Vec::from_iter(values.iter().map(|value| text(value.as_deref().unwrap_or(b"null"))));
+    let cause = format!(
+        "the partition {partition} is stored under several keys, for instance with two orders of its fields, and it \
+         is not known which of their offsets is the latest: {}",
+        values.join(" or ")
+    );
+    Failure::fatal(cause).remedy(format_args!(
+        "stop the connector, and set the right one with `klamm connector set-offset` or PATCH \
+         /connectors/{connector}/offsets. If in doubt, set the earliest position, which repeats records instead of \
+         skipping them"
+    ))
 }
 
 /// Whether a client has the same `bootstrap.servers` as the worker, in any order.

@@ -100,7 +100,8 @@ async fn modify_source(
     requested: Option<&[Json]>,
 ) -> Result<bool, OffsetsFault> {
     // This also reads the stores to their ends, which `known_spelling` relies on.
-    let all = offsets.all().await?;
+    let mut all = offsets.all().await?;
+    all.dedup_by(|a, b| a.partition == b.partition);
     // The same changes in two forms: for the connector, and for the store.
     let mut changes = Vec::new();
     let mut entries = Vec::new();

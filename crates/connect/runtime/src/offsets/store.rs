@@ -1,21 +1,22 @@
 //! Offsets in a file or a topic, with a copy in memory (Kafka: `OffsetBackingStore`).
 
-use std::future::ready;
+use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use klamm_base::lock::{Mutex, MutexGuard};
-use klamm_client_core::runtime::BoxFuture;
+use klamm_client_core::{HeaderRef, Producer};
 use klamm_connect_api::Failure;
 
 use super::file;
 use super::json::Entry;
-use super::table::Table;
+use super::table::{Provenance, Table};
 use crate::topics::access::Access;
 use crate::topics::follower::{Follower, OnRecord, READ_TIMEOUT};
 
-/// The entries of a file have no timestamps. If all have the same one, the last that is applied counts.
-const FILE_TIMESTAMP_MS: i64 = 0;
+/// The header of each offset that Klamm writes to a topic. It says that the offset was written with all spellings
+/// of its key, see [`Table`]. Java's workers ignore headers.
+pub(super) const MARK: HeaderRef<'static> = HeaderRef { key: b"klamm.all.keys", value: None };
 
 enum Backing {
     File(PathBuf),
@@ -35,7 +36,7 @@ impl Store {
             |error| Failure::fatal(format!("cannot use the file of offsets {}: {error}", path.display()));
         let mut table = Table::default();
         for (key, value) in file::load(path).map_err(failed)? {
-            table.apply(&key, Some(&value), FILE_TIMESTAMP_MS);
+            table.apply(&key, Some(&value), Provenance::FILE);
         }
         file::save(path, &table.entries()).map_err(failed)?;
         Ok(Store { table: Arc::new(Mutex::new(table)), backing: Backing::File(path.to_owned()) })
@@ -47,23 +48,20 @@ impl Store {
         let followed_table = table.clone();
         let on_record: OnRecord = Box::new(move |record| {
             if let Some(key) = &record.key {
-                followed_table.lock().apply(key, record.value.as_deref(), record.timestamp_ms);
+                let is_marked = record.headers.iter().any(|(name, _)| name == MARK.key);
+                let provenance = Provenance { log: Some(record.partition.partition), is_marked };
+                followed_table.lock().apply(key, record.value.as_deref(), provenance);
             }
         });
         Ok(Store { table, backing: Backing::Topic(Follower::open(access, on_record).await?) })
     }
 
     /// `None` for a file.
-    pub fn follower(&self) -> Option<&Follower> {
+    pub fn topic(&self) -> Option<&str> {
         match &self.backing {
             Backing::File(_) => None,
-            Backing::Topic(follower) => Some(follower),
+            Backing::Topic(follower) => Some(follower.topic()),
         }
-    }
-
-    /// `None` for a file.
-    pub fn topic(&self) -> Option<&str> {
-        self.follower().map(Follower::topic)
     }
 
     /// Waits until the table has all offsets that are stored by now.
@@ -78,23 +76,36 @@ impl Store {
         self.table.lock()
     }
 
-    /// Stores entries, even if the future is dropped. For a file, the call blocks until they are written.
-    pub fn write(&self, entries: Vec<Entry>) -> BoxFuture<'static, Result<(), Failure>> {
-        let mut table = self.table();
+    /// Stores entries. `producer` holds the producer for a topic, which the first call starts. For a file, the
+    /// call blocks until they are written.
+    pub async fn write(&self, producer: &OnceCell<Producer>, entries: Vec<Entry>) -> Result<(), Failure> {
         if entries.is_empty() {
-            return Box::pin(ready(Ok(())));
+            return Ok(());
         }
         match &self.backing {
             // The table gets these entries when the follower reads them from the topic.
-            Backing::Topic(follower) => follower.write(table.with_other_spellings(entries)),
+            Backing::Topic(follower) => {
+                let entries = self.table().with_other_spellings(entries);
+                follower.write_with(started(producer, follower)?, entries, &[MARK]).await
+            }
             Backing::File(path) => {
+                let mut table = self.table();
                 for (key, value) in &entries {
-                    table.apply(key, value.as_deref(), FILE_TIMESTAMP_MS);
+                    table.remove(key);
+                    table.apply(key, value.as_deref(), Provenance::FILE);
                 }
                 let failed = |error| Failure::transient(format!("cannot write {}: {error}", path.display()));
-                let saved = file::save(path, &table.entries()).map_err(failed);
-                Box::pin(ready(saved))
+                file::save(path, &table.entries()).map_err(failed)
             }
         }
     }
+}
+
+/// The producer in `cell`, which the first call starts.
+fn started<'a>(cell: &'a OnceCell<Producer>, follower: &Follower) -> Result<&'a Producer, Failure> {
+    if let Some(producer) = cell.get() {
+        return Ok(producer);
+    }
+    let producer = follower.new_producer()?;
+    Ok(cell.get_or_init(|| producer))
 }

@@ -264,3 +264,22 @@ async fn a_misspelt_setting_is_refused_in_a_new_configuration_and_runs_in_a_stor
     harness.start_task(id("misspelt", 0), &source("cuont=1"), None);
     harness.expect(&[Running]).await;
 }
+
+#[tokio::test]
+async fn two_offsets_of_a_partition_in_a_file_stop_its_task_until_one_is_set() {
+    let site = Site::new();
+    let entries = [
+        (r#"["twice",{"id":1,"table":"t"}]"#.into(), r#"{"n":1}"#.into()),
+        (r#"["twice",{"table":"t","id":1}]"#.into(), r#"{"n":2}"#.into()),
+    ];
+    crate::offsets::file::save(&site.0.path().join("offsets"), &entries).unwrap();
+    // Each worker writes the file at its start.
+    drop(site.worker("").await);
+    let mut harness = site.worker("").await;
+    harness.start_task(id("twice", 0), &source(""), None);
+    let trace = harness.expect(&[Failed]).await;
+    assert!(trace.contains(r#"{"n":1} or {"n":2}"#), "{trace}");
+    let request = json!({"offsets": [{"partition": {"table": "t", "id": 1}, "offset": {"n": 1}}]});
+    harness.worker.modify_offsets("twice", source(""), Some(request)).await.unwrap();
+    assert_eq!(harness.offsets("twice", &source("")).await, "[{offset:{n:1},partition:{id:1,table:t}}]");
+}

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use klamm_base::TopicPartition;
 use klamm_client_core::consumer::{IsolationLevel, OffsetSpec, list_offsets};
 use klamm_client_core::runtime::BoxFuture;
-use klamm_client_core::{ClientFault, Cluster, Producer};
+use klamm_client_core::{ClientFault, Cluster, HeaderRef, Producer};
 use klamm_connect_api::Failure;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
@@ -166,13 +166,14 @@ impl Follower {
         start_producer(&self.0.producer)
     }
 
-    /// As [`Follower::write`], in no order with the writes of other producers.
+    /// As [`Follower::write`], in no order with the writes of other producers. Each record gets the `headers`.
     pub(crate) async fn write_with(
         &self,
         producer: &Producer,
         records: Vec<(Bytes, Option<Bytes>)>,
+        headers: &[HeaderRef<'_>],
     ) -> Result<(), Failure> {
-        let sent = writer::send(&self.0.topic, producer, records).await;
+        let sent = writer::send(&self.0.topic, producer, records, headers).await;
         let written = writer::acknowledged(sent).await;
         written.map_err(|fault| self.0.failed("write to", unskippable(produce_failure(&fault))))
     }

@@ -1,9 +1,9 @@
 //! The task that writes to a followed topic, in the order of the calls.
 
 use bytes::Bytes;
-use klamm_client_core::Producer;
 use klamm_client_core::producer::partitioner::partition_for_key;
 use klamm_client_core::producer::{Delivery, ProduceFault, RecordRef};
+use klamm_client_core::{HeaderRef, Producer};
 use tokio::sync::{mpsc, oneshot};
 
 /// Keys and values to be written. A write without any is complete when all earlier writes are.
@@ -18,7 +18,7 @@ pub(super) async fn run(topic: String, producer: Producer, mut writes: mpsc::Rec
         if records.is_empty() {
             producer.flush().await;
         }
-        let sent = send(&topic, &producer, records).await;
+        let sent = send(&topic, &producer, records, &[]).await;
         // Another task waits for the acknowledgements, so that the next write can be sent meanwhile.
         tokio::spawn(async move {
             let written = acknowledged(sent).await;
@@ -34,6 +34,7 @@ pub(crate) async fn send(
     topic: &str,
     producer: &Producer,
     records: Vec<(Bytes, Option<Bytes>)>,
+    headers: &[HeaderRef<'_>],
 ) -> Result<Vec<Delivery>, ProduceFault> {
     let mut deliveries = Vec::new();
     for (key, value) in records {
@@ -42,7 +43,7 @@ pub(crate) async fn send(
             key: Some(&key),
             value: value.as_deref(),
             shared_value: None,
-            headers: &[],
+            headers,
             timestamp_ms: None,
         };
         let sent = producer.send_one(topic, record, |topic| {
