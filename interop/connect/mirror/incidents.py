@@ -2,6 +2,7 @@
 import contextlib
 import os
 import pathlib
+import random
 import subprocess
 import sys
 import tempfile
@@ -9,7 +10,8 @@ import time
 from collections.abc import Iterator
 
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, OffsetSpec, ResourceType
+from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType,
+                                   ConfigEntry, ConfigResource, NewTopic, OffsetSpec, ResourcePatternType, ResourceType)
 
 from nodes import FEW_PARTITIONS, Cluster, Dev
 from topic_values import topic_values
@@ -34,6 +36,22 @@ class Side:
 
     def delete(self, topic: str) -> None:
         self.admin.delete_topics([topic])[topic].result()
+
+    def alter(self, topic: str, name: str, value: str) -> None:
+        entry = ConfigEntry(name, value, incremental_operation=AlterConfigOpType.SET)
+        for changed in self.admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, topic, incremental_configs=[entry])]).values():
+            changed.result()
+
+    def deny(self, operation: AclOperation, topic: str) -> None:
+        """Leaves all other rights on the topic."""
+        rights = ((AclOperation.ALL, AclPermissionType.ALLOW), (operation, AclPermissionType.DENY))
+        acls = [AclBinding(ResourceType.TOPIC, topic, ResourcePatternType.LITERAL, "User:*", "*", *right) for right in rights]
+        for created in self.admin.create_acls(acls).values():
+            created.result()
+
+    def allow_all(self, topic: str) -> None:
+        denials = AclBindingFilter(ResourceType.TOPIC, topic, ResourcePatternType.LITERAL, "User:*", "*", AclOperation.ANY, AclPermissionType.DENY)
+        self.admin.delete_acls([denials])[denials].result()
 
     def write(self, topic: str, values: range | list[str], timestamp: int = 0) -> None:
         producer = Producer({**self.settings, "message.max.bytes": 10_000_000})
@@ -92,6 +110,18 @@ def mirror(home: pathlib.Path, source: Side, target: Side, *lines: str) -> Itera
 def cluster() -> Iterator[Side]:
     with Dev(SETTINGS) as broker:
         yield Side(broker.bootstrap)
+
+
+@contextlib.contextmanager
+def guarded_cluster() -> Iterator[Side]:
+    """It allows everything that `Side.deny` has not forbidden."""
+    authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    with Dev((*SETTINGS, authorizer, "allow.everyone.if.no.acl.found=true")) as broker:
+        yield Side(broker.bootstrap)
+
+
+def wait_for_log(home: pathlib.Path, text: str) -> None:
+    wait_for(f"the log has {text}", lambda: text in (home / "log").read_text(), PATIENCE)
 
 
 def one_coordinator_down(home: pathlib.Path) -> None:
@@ -177,17 +207,71 @@ def large_records(home: pathlib.Path) -> None:
 
 
 def refused_record(home: pathlib.Path) -> None:
-    """A record that its copy refuses neither stops nor repeats another topic."""
-    with cluster() as source, cluster() as target:
-        target.create("A.bad", {"max.message.bytes": "1000"})
-        for topic, value in (("bad", "x" * 2000), ("good", "first")):
+    """A record that its copy refuses neither stops nor repeats others, and none overtakes it. One that fits with gzip is copied."""
+    noise = random.Random(1).randbytes(2000).hex()
+    values = {"bad": ["before", noise, "after"], "hidden": ["before", noise, "after"], "packed": ["before", "x" * 2000, "after"]}
+    with cluster() as source, guarded_cluster() as target:
+        for topic, records in (values | {"good": ["first"]}).items():
+            target.create(f"A.{topic}", {"max.message.bytes": "1500"})
             source.create(topic)
-            source.write(topic, [value])
+            source.write(topic, records)
+        target.deny(AclOperation.DESCRIBE_CONFIGS, "A.hidden")
+        for run in ("second", "third"):
+            (home / "log").unlink(missing_ok=True)
+            with mirror(home, source, target, "sync.topic.configs.enabled = false"):
+                wait_for_log(home, "2 topics wait for a restart")
+                source.write("good", [run])
+                target.wait_for_last("A.good", run)
+        assert target.values("A.good") == ["first", "second", "third"]
+        assert target.values("A.bad") == target.values("A.hidden") == ["before"]
+        for topic in ("A.bad", "A.hidden"):
+            target.alter(topic, "max.message.bytes", "9000")
         with mirror(home, source, target, "sync.topic.configs.enabled = false"):
-            wait_for("the topic is stopped", lambda: "its other topics go on" in (home / "log").read_text(), PATIENCE)
+            for topic, records in values.items():
+                target.wait_for_last(f"A.{topic}", "after")
+                assert target.values(f"A.{topic}") == records, topic
+
+
+def refused_settings(home: pathlib.Path) -> None:
+    """A topic waits while its copy has other settings, or has never been compared. Each remedy lets it continue."""
+    with cluster() as source, guarded_cluster() as target:
+        originals = {"differs": {"segment.ms": "9000000"}, "hidden": {}, "good": {}, "own": {"klamm.durability": "os"},
+                     "spelt": {"cleanup.policy": "delete", "min.cleanable.dirty.ratio": "0.50"}}
+        for topic, configs in originals.items():
+            source.create(topic, configs)
+            source.write(topic, ["first"])
+            target.create(f"A.{topic}")
+            target.deny(AclOperation.DESCRIBE_CONFIGS if topic == "hidden" else AclOperation.ALTER_CONFIGS, f"A.{topic}")
+        often = "sync.topic.configs.interval.seconds = 1"
+        with mirror(home, source, target, often):
+            wait_for_log(home, "allow ALTER_CONFIGS on A.differs")
+            wait_for_log(home, "records of hidden are not copied")
+            for topic in ("good", "own", "spelt"):
+                target.wait_for_last(f"A.{topic}", "first")
+            assert target.values("A.differs") == target.values("A.hidden") == []
+            # After a good comparison, a failed one stops nothing.
+            target.deny(AclOperation.DESCRIBE_CONFIGS, "A.good")
+            target.allow_all("A.hidden")
+            target.wait_for_last("A.hidden", "first")
             source.write("good", ["last"])
             target.wait_for_last("A.good", "last")
-        assert target.values("A.good") == ["first", "last"]
+        with mirror(home, source, target, often, "config.properties.exclude = segment.ms"):
+            target.wait_for_last("A.differs", "first")
+
+
+def unknown_settings(home: pathlib.Path) -> None:
+    """Without the comparison of settings, a new copy removes no record, and an existing one that does has a warning."""
+    with guarded_cluster() as source, cluster() as target:
+        for topic in ("hidden", "short"):
+            source.create(topic, {"retention.ms": "-1"})
+            source.write(topic, ["first"])
+        source.deny(AclOperation.DESCRIBE_CONFIGS, "hidden")
+        target.create("A.short")
+        with mirror(home, source, target, "sync.topic.configs.enabled = false", "sync.topic.acls.enabled = false"):
+            wait_for_log(home, "such as A.short with its retention.ms")
+            target.wait_for_last("A.hidden", "first")
+        copy = ConfigResource(ResourceType.TOPIC, "A.hidden")
+        assert target.admin.describe_configs([copy])[copy].result()["retention.ms"].value == "-1"
 
 
 def old_timestamps(home: pathlib.Path) -> None:
@@ -195,9 +279,7 @@ def old_timestamps(home: pathlib.Path) -> None:
     with cluster() as source, cluster() as target:
         source.create("t")
         source.write("t", ["old"], int(time.time() - 7200) * 1000)
-        limit = ConfigEntry("message.timestamp.before.max.ms", "3600000", incremental_operation=AlterConfigOpType.SET)
-        for changed in source.admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, "t", incremental_configs=[limit])]).values():
-            changed.result()
+        source.alter("t", "message.timestamp.before.max.ms", "3600000")
         with mirror(home, source, target):
             target.wait_for_last("A.t", "old")
 
@@ -268,7 +350,7 @@ def new_target(home: pathlib.Path) -> None:
 
 
 CASES = (one_coordinator_down, target_coordinator_down, source_down, large_records, old_timestamps, future_timestamps,
-         empty_partition, deleted_copy, new_target, refused_record)
+         empty_partition, deleted_copy, new_target, refused_record, refused_settings, unknown_settings)
 
 if __name__ == "__main__":
     for case in CASES:

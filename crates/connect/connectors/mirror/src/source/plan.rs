@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use klamm_connect_api::{Context, Failure, Settings, Tasks, Warnings};
 
-use super::readiness::{PartitionCounts, Readiness, Refusals};
+use super::readiness::{Comparison, PartitionCounts, Readiness, Refusals};
 use super::selection::is_routed;
-use super::topics::Topics;
+use super::topics::{Copies, Topics};
 use crate::clients::{self, Side};
 use crate::planning::{Periodic, divide, wait_for_any};
 use crate::policy::Policy;
@@ -18,7 +18,7 @@ use crate::settings::source::{
 };
 use crate::settings::{EMITS_SYNCS, ENABLED};
 
-/// Maximum time until the next refresh after one that has failed.
+/// Maximum time until the next refresh or comparison after one that has failed.
 const RETRY: Duration = Duration::from_secs(60);
 /// Time between two checks of the copies. A task waits for a deleted copy until one of them finds it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -55,7 +55,7 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
         tasks,
         warnings,
         is_routed: is_routed(settings),
-        readiness: Readiness::default(),
+        readiness: Readiness::new(configs.is_enabled()),
         waiting: Refusals::new(),
         assigned: None,
     };
@@ -76,7 +76,11 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
             warn_of(plan.prepare_copies().await);
         }
         if configs.take_if_due() {
-            warn_of(plan.sync_configs().await);
+            let result = plan.sync_configs().await;
+            if result.is_err() {
+                configs.make_due_within(RETRY);
+            }
+            warn_of(result);
         }
         if acls.take_if_due() {
             warn_of(plan.topics.sync_acls().await);
@@ -88,27 +92,34 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
 impl Plan<'_> {
     async fn refresh(&mut self) -> Result<(), Failure> {
         self.readiness.originals = self.topics.originals().await?;
-        self.prepare_copies().await
+        self.prepare_copies().await?;
+        if !self.topics.syncs_configs && !self.is_routed {
+            warn_of(self.topics.warn_of_losses(&self.readiness.with_copies()).await);
+        }
+        Ok(())
     }
 
-    /// Creates the missing copies, and corrects the settings of those that get no records yet: someone else may
-    /// have created them.
+    /// Creates the missing copies, and compares the settings of those that are new or have a warning.
     async fn prepare_copies(&mut self) -> Result<(), Failure> {
-        let (copies, not_created) = self.topics.create_copies(&self.readiness.originals).await?;
+        let Copies { counts, refusals, created, replaced, .. } =
+            self.topics.create_copies(&self.readiness.originals).await?;
+        self.readiness.set_copies(counts, |topic| created.contains(topic) || replaced.contains(topic));
+        self.readiness.not_created = refusals;
         if self.topics.syncs_configs {
-            let ready = self.readiness.ready();
-            let mut unchecked = copies.clone();
-            unchecked.retain(|topic, _| !ready.contains_key(topic));
-            self.readiness.misconfigured = self.topics.sync_configs(&unchecked).await?;
+            for (topic, comparison) in self.topics.sync_configs(&self.readiness.unconfirmed()).await? {
+                // A broker may not know the copy yet, but it has just been created with the intended settings.
+                let is_too_early = comparison == Comparison::Missing && created.contains(&topic);
+                self.readiness.apply(topic, if is_too_early { Comparison::Equal } else { comparison });
+            }
         }
-        self.readiness.copies = copies;
-        self.readiness.not_created = not_created;
         self.assign();
         Ok(())
     }
 
     async fn sync_configs(&mut self) -> Result<(), Failure> {
-        self.readiness.misconfigured = self.topics.sync_configs(&self.readiness.copies).await?;
+        for (topic, comparison) in self.topics.sync_configs(&self.readiness.with_copies()).await? {
+            self.readiness.apply(topic, comparison);
+        }
         self.assign();
         Ok(())
     }
@@ -116,6 +127,7 @@ impl Plan<'_> {
     /// Divides the partitions that are ready into tasks, and reports the others.
     fn assign(&mut self) {
         self.report_waiting();
+        self.report_doubts();
         let ready = if self.is_routed { self.readiness.originals.clone() } else { self.readiness.ready() };
         if self.assigned.as_ref() == Some(&ready) {
             return;
@@ -140,6 +152,18 @@ impl Plan<'_> {
             self.warnings.set(&key(topic), format_args!("records of {topic} {effect}: {reason}"));
         }
         self.waiting = waiting;
+    }
+
+    /// One warning stands for all topics, because a missing right usually concerns all of them.
+    fn report_doubts(&self) {
+        let key = "settings of copies";
+        let doubts = self.readiness.doubts();
+        let Some(reason) = doubts.first() else { return self.warnings.clear(key) };
+        let count = doubts.len();
+        let warning = format!(
+            "copying goes on, but {count} of the copies may have other settings than intended: {reason}"
+        );
+        self.warnings.set(key, warning);
     }
 }
 

@@ -11,9 +11,10 @@ use klamm_connect_api::{Batch, Failure, SourceOffset, TopicPartition, Warnings};
 use tokio::time::Instant;
 
 use super::background::Background;
+use super::batching::OrdinarySize;
 use super::copier::{Copier, Shared};
 use super::deliveries::Deliveries;
-use crate::planning::Periodic;
+use crate::planning::{Periodic, poll_timeout};
 use crate::requests::failure;
 
 /// The warning about missing rights ends after this time without a refusal.
@@ -29,13 +30,17 @@ const HOW_TO_CONTINUE: &str = "the task stops because auto.offset.reset is none;
 pub struct MirrorSource {
     pub(super) consumer: Consumer,
     pub(super) copiers: BTreeMap<TopicPartition, Copier>,
+    /// For each slot of a copier.
+    pub(super) ordinary_sizes: Vec<OrdinarySize>,
+    /// The records that the consumer has returned, and that are in no batch yet.
+    pub(super) unsent: VecDeque<ConsumedRecord>,
     pub(super) shared: Shared,
     pub(super) deliveries: Arc<Mutex<Deliveries>>,
     pub(super) background: Background,
     /// The time of the last batch with records.
     pub(super) sent: Instant,
-    /// Whether the copiers have got all records that the consumer has returned. It is false after a poll that
-    /// has failed or was cancelled.
+    /// Whether the copiers have got all records that the consumer has returned. It is false while some are
+    /// unsent, and after a poll that has failed or was cancelled.
     pub(super) is_in_step: bool,
     pub(super) ticks: Periodic,
     pub(super) warnings: Warnings,
@@ -52,35 +57,64 @@ impl MirrorSource {
         StartAt::Spec(self.consumer.reset().unwrap_or(OffsetSpec::Earliest))
     }
 
-    /// Takes the records of the first partition from `records`, and copies them. In a poll, the records of a
-    /// partition follow each other.
-    pub(super) fn copy_first_partition(
-        &mut self,
-        records: &mut VecDeque<ConsumedRecord>,
-        batch: &mut Batch,
-    ) -> Result<(), Failure> {
-        let partition = records[0].partition.clone();
-        let offset = records[0].offset;
+    /// Polls the consumer, and keeps its records in `unsent`.
+    pub(super) async fn read(&mut self) -> Result<(), Failure> {
+        let unacknowledged = self.deliveries.lock().awaits_receipts().then_some(self.sent);
+        match self.consumer.poll(poll_timeout(unacknowledged)).await {
+            Ok(records) => self.unsent = records,
+            Err(fault) => self.handle_read_fault(&fault)?,
+        }
+        for (partition, offset) in self.consumer.take_missing_offsets() {
+            let begins_again = self.handle_missing_offset(&partition, offset)?;
+            // The records of a partition that begins again will be read once more.
+            if begins_again {
+                self.unsent.retain(|record| record.partition != partition);
+            }
+        }
+        Ok(())
+    }
+
+    /// Moves records from `unsent` to the batch, until one has to begin the next batch.
+    pub(super) fn fill(&mut self, batch: &mut Batch) -> Result<(), Failure> {
+        while !self.unsent.is_empty() {
+            let has_room = self.copy_first_partition(batch)?;
+            if !has_room {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes records of the first partition from `unsent`, and copies them. In a poll, the records of a partition
+    /// follow each other. Returns false if the first one has to begin the next batch.
+    fn copy_first_partition(&mut self, batch: &mut Batch) -> Result<bool, Failure> {
+        let partition = self.unsent[0].partition.clone();
+        let offset = self.unsent[0].offset;
         // The records of a partition share one `Arc` with the topic's name. So comparing pointers is enough,
         // except for the first record of another partition.
         let is_same_partition = |other: &TopicPartition| {
             other.partition == partition.partition
                 && (Arc::ptr_eq(&other.topic, &partition.topic) || other.topic == partition.topic)
         };
-        let count = records.iter().take_while(|record| is_same_partition(&record.partition)).count();
-        // They leave `records` even if they are not copied.
-        let taken = records.drain(..count);
-        if self.restarts_in_new_topic(&partition)? {
-            return Ok(());
+        let restarts = self.restarts_in_new_topic(&partition)?;
+        let Some(copier) = self.copiers.get_mut(&partition).filter(|_| !restarts) else {
+            self.unsent.retain(|record| record.partition != partition);
+            return Ok(true);
+        };
+        let records = self.unsent.iter().take_while(|record| is_same_partition(&record.partition));
+        let count = self.ordinary_sizes[copier.slot].admit(records, batch.records.is_empty());
+        if count == 0 {
+            return Ok(false);
         }
-        let Some(copier) = self.copiers.get_mut(&partition) else { return Ok(()) };
         let truncated_from = copier.truncated_from(offset);
-        copier.copy(taken, &mut self.shared, &mut self.deliveries.lock(), batch);
-        let Some(last) = truncated_from else { return Ok(()) };
-        self.report_loss(&partition, &format!(
-            "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy has \
-             records that the original has lost"
-        ))
+        copier.copy(self.unsent.drain(..count), &mut self.shared, &mut self.deliveries.lock(), batch);
+        if let Some(last) = truncated_from {
+            self.report_loss(&partition, &format!(
+                "{partition} was truncated in the source cluster: offset {offset} follows offset {last}, so the copy \
+                 has records that the original has lost"
+            ))?;
+        }
+        Ok(true)
     }
 
     /// Looks for topics that were created again, notes the positions, and fails if the source cluster is
@@ -137,11 +171,7 @@ impl MirrorSource {
 
     /// The consumer has reset a position that does not exist. Returns whether the cause is a new topic, in
     /// which the consumer is then moved once more.
-    pub(super) fn handle_missing_offset(
-        &mut self,
-        partition: &TopicPartition,
-        offset: i64,
-    ) -> Result<bool, Failure> {
+    fn handle_missing_offset(&mut self, partition: &TopicPartition, offset: i64) -> Result<bool, Failure> {
         if self.restarts_in_new_topic(partition)? {
             return Ok(true);
         }
@@ -168,7 +198,7 @@ impl MirrorSource {
     }
 
     /// A topic that the consumer may not read keeps its position, and does not stop the others.
-    pub(super) fn handle_read_fault(&mut self, fault: &ClientFault) -> Result<(), Failure> {
+    fn handle_read_fault(&mut self, fault: &ClientFault) -> Result<(), Failure> {
         let failure = failure(CANNOT_READ, fault);
         match fault.error_code() {
             Some(ErrorCode::OffsetOutOfRange) => Err(failure.remedy(HOW_TO_CONTINUE)),

@@ -13,17 +13,17 @@ use crate::settings::{EXCLUDED_TOPICS, TOPICS};
 pub type TopicConfig = DescribeConfigsResourceResult;
 
 /// Values of `config_source`, with Kafka's names.
-const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+pub const DYNAMIC_TOPIC_CONFIG: i8 = 1;
 const STATIC_BROKER_CONFIG: i8 = 4;
 const DEFAULT_CONFIG: i8 = 5;
 
-/// With the original's value of this setting, a copy would refuse the old records of a backlog. Java's
-/// default for `config.properties.exclude` has only the name of the broker's setting, which begins with
-/// `log.`.
+/// With the original's value of this setting, a copy would refuse the old records of a backlog.
 const AGE_LIMIT: &str = "message.timestamp.before.max.ms";
+/// The broker's name for it, which is the only one in Java's default for `config.properties.exclude`.
+const BROKER_AGE_LIMIT: &str = "log.message.timestamp.before.max.ms";
 
 /// The beginning of the settings that only Klamm's topics have.
-const OWN_PREFIX: &str = "klamm.";
+pub const OWN_PREFIX: &str = "klamm.";
 
 /// The filters of a source connector.
 pub struct Selection {
@@ -42,12 +42,13 @@ impl Selection {
     /// # Errors
     /// A regular expression is invalid.
     pub fn new(settings: &Settings) -> Result<Selection, Failure> {
+        let excluded_configs = Patterns::new(settings, &EXCLUDED_CONFIGS)?;
         Ok(Selection {
             policy: Policy::new(settings),
             topics: Filter::new(settings, &TOPICS, &EXCLUDED_TOPICS)?,
             copies_heartbeats: settings.flag(&COPIES_HEARTBEATS),
-            excluded_configs: Patterns::new(settings, &EXCLUDED_CONFIGS)?,
-            lifts_age_limit: !settings.is_set(&EXCLUDED_CONFIGS),
+            lifts_age_limit: excluded_configs.matches(BROKER_AGE_LIMIT)?,
+            excluded_configs,
             copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
             copies_own_configs: true,
         })
@@ -68,6 +69,16 @@ impl Selection {
         is_unknown && std::mem::replace(&mut self.copies_own_configs, false)
     }
 
+    pub fn copies_own_configs(&self) -> bool {
+        self.copies_own_configs
+    }
+
+    /// # Errors
+    /// As [`Selection::copies`].
+    pub fn excludes_config(&self, name: &str) -> Result<bool, Failure> {
+        self.excluded_configs.matches(name)
+    }
+
     /// The changes that give a copy the settings of its original. For a new copy, `copy` is empty.
     ///
     /// # Errors
@@ -82,14 +93,18 @@ impl Selection {
             let is_local =
                 config.read_only || config.is_sensitive || config.config_source == STATIC_BROKER_CONFIG;
             let is_unknown = !self.copies_own_configs && config.name.starts_with(OWN_PREFIX);
-            if is_local || is_unknown || self.excluded_configs.matches(&config.name)? {
+            if is_local || is_unknown || self.excludes_config(&config.name)? {
                 continue;
             }
             let wanted = self.value_for_copy(config);
             let current = copy
                 .iter()
                 .find(|other| other.name == config.name && other.config_source == DYNAMIC_TOPIC_CONFIG);
-            if wanted.as_ref() != current.and_then(|current| current.value.as_ref()) {
+            let is_same = match (&wanted, current.and_then(|current| current.value.as_ref())) {
+                (Some(wanted), Some(current)) => is_same_value(wanted, current),
+                (wanted, current) => wanted.is_none() && current.is_none(),
+            };
+            if !is_same {
                 let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
                 changes.push(Change { name: config.name.clone(), operation, value: wanted });
             }
@@ -126,6 +141,24 @@ impl Selection {
         acl.pattern.name = self.policy.remote_topic(&acl.pattern.name);
         Ok(Some(acl))
     }
+}
+
+/// Whether two values differ at most in spaces, case, the order of a list, or the notation of a number.
+pub fn is_same_value(a: &str, b: &str) -> bool {
+    normalised(a) == normalised(b)
+}
+
+fn normalised(list: &str) -> Vec<String> {
+    let mut items = Vec::new();
+    for item in list.split(',').map(str::trim).filter(|item| !item.is_empty()) {
+        // Integers come first, because a float cannot tell large ones apart.
+        let integer = item.parse::<i64>().map(|number| number.to_string());
+        let number = integer.or_else(|_| item.parse::<f64>().map(|number| number.to_string()));
+        items.push(number.unwrap_or_else(|_| item.to_ascii_lowercase()));
+    }
+    items.sort();
+    items.dedup();
+    items
 }
 
 /// Whether a transform chooses the topics, so that the connector does not know them.

@@ -13,6 +13,7 @@ use klamm_connect_api::{
 use tokio::time::Instant;
 
 use super::background::Background;
+use super::batching::OrdinarySize;
 use super::copier::{Copier, Shared};
 use super::deliveries::Deliveries;
 use super::options::{assigned_partitions, consumer_config, handling, used_clients};
@@ -20,7 +21,7 @@ use super::plan::{plan, warn_of_converters};
 use super::reading::MirrorSource;
 use crate::clients::{self, Side};
 use crate::offsets;
-use crate::planning::{Periodic, poll_timeout};
+use crate::planning::Periodic;
 use crate::policy::Policy;
 use crate::settings::SOURCE_TABLE;
 use crate::settings::source::OFFSET_LAG_MAX;
@@ -84,6 +85,8 @@ impl Connector for MirrorSource {
             background: Background::start(settings, &consumer, &deliveries, &context.warnings).await?,
             consumer,
             copiers,
+            ordinary_sizes: partitions.iter().map(|_| OrdinarySize::new(context.is_exactly_once)).collect(),
+            unsent: VecDeque::new(),
             shared: Shared::new(lag_max),
             deliveries,
             sent: Instant::now(),
@@ -126,29 +129,19 @@ impl Source for MirrorSource {
             return Ok(());
         }
         self.is_in_step = false;
-        let unacknowledged = self.deliveries.lock().awaits_receipts().then_some(self.sent);
-        let wait = poll_timeout(unacknowledged);
-        let mut records = match self.consumer.poll(wait).await {
-            Ok(records) => records,
-            Err(fault) => {
-                self.handle_read_fault(&fault)?;
-                VecDeque::new()
-            }
-        };
-        for (partition, offset) in self.consumer.take_missing_offsets() {
-            let begins_again = self.handle_missing_offset(&partition, offset)?;
-            // The records of a partition that begins again will be read once more.
-            if begins_again {
-                records.retain(|record| record.partition != partition);
-            }
+        if self.unsent.is_empty() {
+            self.read().await?;
+            // Only once, since the records may be divided into many batches.
+            batch.records.reserve(self.unsent.len());
         }
-        if !records.is_empty() {
+        if !self.unsent.is_empty() {
             self.shared.now_ms = now_ms();
             self.sent = Instant::now();
-            batch.records.reserve(records.len());
         }
-        while !records.is_empty() {
-            self.copy_first_partition(&mut records, batch)?;
+        self.fill(batch)?;
+        // A tick uses the consumer's positions, which are after the unsent records.
+        if !self.unsent.is_empty() {
+            return Ok(());
         }
         if self.ticks.take_if_due() {
             self.tick()?;

@@ -4,44 +4,52 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_base::Uuid;
 use klamm_client_core::admin::acls::{AclFilter, ResourceType as AclResource, create_acls, describe_acls};
-use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, describe_configs};
 use klamm_client_core::admin::topics::{
-    CreatePartitionsTopic, create_partitions, create_topics, describe_topics, list_topics,
+    CreatePartitionsTopic, TopicDescription, create_partitions, create_topics, describe_topics, list_topics,
 };
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
-use klamm_connect_api::{Failure, FailureKind, Settings, Warnings};
+use klamm_connect_api::{Failure, Settings, Warnings};
 
-use super::readiness::{PartitionCounts, Refusals, loses_records};
-use super::selection::{Selection, TopicConfig};
+use super::described_configs::{configs, with_alternative};
+use super::readiness::{PartitionCounts, Refusals};
+use super::selection::Selection;
 use crate::clients::{self, Side};
+use crate::described::may_be_same;
 use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
 use crate::settings::source::REPLICATION_FACTOR;
 
 const SETTINGS_REMEDY: &str = "let the target accept these settings; if the copy can do without one, append its name \
-                               to the default of config.properties.exclude";
+                               to the value or default of config.properties.exclude. Without its cleanup.policy or \
+                               retention, a copy may remove records that its original keeps";
 
-/// The settings of each topic, or why they cannot be read.
-type Configs = BTreeMap<String, Result<Vec<TopicConfig>, String>>;
+/// The settings of a copy whose original's settings are not known. With them, it removes no record.
+const KEEP_ALL: [(&str, &str); 3] =
+    [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
 
-/// The result of one attempt to correct the settings of copies, by the names of their originals.
+/// The copies after an attempt to create the missing ones. All names are those of originals.
 #[derive(Default)]
-struct SyncOutcome {
-    refusals: Refusals,
-    /// The copies that lose records unless they are corrected.
-    lossy: BTreeSet<String>,
+pub struct Copies {
+    pub counts: PartitionCounts,
+    pub refusals: Refusals,
+    /// The copies that this attempt has created.
+    pub created: BTreeSet<String>,
+    /// The copies that have another topic id than at the last attempt.
+    pub replaced: BTreeSet<String>,
+    ids: BTreeMap<String, Uuid>,
 }
 
 /// The topics of both clusters.
 pub struct Topics {
-    source: Cluster,
-    target: Cluster,
-    selection: Selection,
+    pub(super) source: Cluster,
+    pub(super) target: Cluster,
+    pub(super) selection: Selection,
     replication_factor: i64,
     pub syncs_configs: bool,
-    /// The topics that are copied although their settings could not be compared or corrected.
-    unsynced: Refusals,
-    warnings: Warnings,
+    /// The topic id of each copy, by the name of its original.
+    copy_ids: BTreeMap<String, Uuid>,
+    pub(super) warnings: Warnings,
 }
 
 impl Topics {
@@ -54,7 +62,7 @@ impl Topics {
             selection: Selection::new(settings)?,
             replication_factor: settings.number(&REPLICATION_FACTOR),
             syncs_configs,
-            unsynced: Refusals::new(),
+            copy_ids: BTreeMap::new(),
             warnings,
         })
     }
@@ -73,41 +81,38 @@ impl Topics {
                 names.push(topic.name);
             }
         }
-        partition_counts(&self.source, &names, Side::Source).await
+        let described = describe(&self.source, &names, Side::Source).await?;
+        Ok(described.into_iter().map(|(name, topic)| (name, topic.partitions.len() as i32)).collect())
     }
 
-    /// Creates the missing copies and partitions. Returns those that exist now and the refusals, both by the names
-    /// of the originals.
+    /// Creates the missing copies and partitions.
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn create_copies(
-        &mut self,
-        originals: &PartitionCounts,
-    ) -> Result<(PartitionCounts, Refusals), Failure> {
-        let existing = partition_counts(&self.target, &self.remote_topics(originals), Side::Target).await?;
-        let mut copies = PartitionCounts::new();
-        for topic in originals.keys() {
-            if let Some(&count) = existing.get(&self.selection.policy.remote_topic(topic)) {
-                copies.insert(topic.clone(), count);
+    pub async fn create_copies(&mut self, originals: &PartitionCounts) -> Result<Copies, Failure> {
+        let names = Vec::from_iter(originals.keys().map(|topic| self.selection.policy.remote_topic(topic)));
+        let existing = describe(&self.target, &names, Side::Target).await?;
+        let mut copies = Copies::default();
+        for (topic, name) in originals.keys().zip(&names) {
+            let Some(copy) = existing.get(name) else { continue };
+            if self.copy_ids.get(topic).is_some_and(|id| !may_be_same(*id, copy.id)) {
+                copies.replaced.insert(topic.clone());
             }
+            copies.ids.insert(topic.clone(), copy.id);
+            copies.counts.insert(topic.clone(), copy.partitions.len() as i32);
         }
-        self.unsynced.retain(|topic, _| copies.contains_key(topic));
-        let mut refusals = self.add_topics(originals, &mut copies).await?;
-        if self.learns_from(&refusals) {
-            refusals = self.add_topics(originals, &mut copies).await?;
+        copies.refusals = self.add_topics(originals, &mut copies).await?;
+        if copies.refusals.values().any(|refusal| self.learns_from(refusal)) {
+            copies.refusals = self.add_topics(originals, &mut copies).await?;
         }
-        refusals.extend(self.add_partitions(originals, &mut copies).await?);
-        Ok((copies, refusals))
-    }
-
-    fn remote_topics(&self, originals: &PartitionCounts) -> Vec<String> {
-        originals.keys().map(|topic| self.selection.policy.remote_topic(topic)).collect()
+        copies.refusals.extend(self.add_partitions(originals, &mut copies.counts).await?);
+        self.copy_ids = std::mem::take(&mut copies.ids);
+        Ok(copies)
     }
 
     /// See [`Selection::learns_from`].
-    fn learns_from(&mut self, refusals: &Refusals) -> bool {
-        let has_learnt = refusals.values().any(|refusal| self.selection.learns_from(refusal));
+    pub(super) fn learns_from(&mut self, refusal: &str) -> bool {
+        let has_learnt = self.selection.learns_from(refusal);
         if has_learnt {
             self.warnings.set(
                 "settings of Klamm",
@@ -121,9 +126,9 @@ impl Topics {
     async fn add_topics(
         &self,
         originals: &PartitionCounts,
-        copies: &mut PartitionCounts,
+        copies: &mut Copies,
     ) -> Result<Refusals, Failure> {
-        let missing = originals.keys().filter(|topic| !copies.contains_key(*topic)).cloned().collect();
+        let missing = originals.keys().filter(|topic| !copies.counts.contains_key(*topic)).cloned().collect();
         let mut refusals = Refusals::new();
         let mut topics = Vec::new();
         for (topic, original) in configs(&self.source, missing, Side::Source).await? {
@@ -140,13 +145,15 @@ impl Topics {
                 Err(reason) if !self.syncs_configs => {
                     let name = self.selection.policy.remote_topic(&topic);
                     let warning = format!(
-                        "{name} gets the target's defaults, so check its cleanup.policy and retention: {reason}"
+                        "{name} keeps all records without a limit, until you give it the cleanup.policy and retention of \
+                         its original: {reason}"
                     );
                     self.warnings.set(&format!("settings of the copy {name}"), warning);
-                    topics.push(new_topic(&name, count, self.replication_factor, Default::default()));
+                    let values = KEEP_ALL.map(|(name, value)| (name.to_owned(), value.to_owned()));
+                    topics.push(new_topic(&name, count, self.replication_factor, values.into()));
                 }
                 Err(reason) => {
-                    refusals.insert(topic, reason);
+                    refusals.insert(topic, with_alternative(&reason));
                 }
             }
         }
@@ -161,9 +168,11 @@ impl Topics {
             let name = self.selection.policy.remote_topic(topic);
             match results.get(&name) {
                 None => {}
-                Some(Ok(_)) => {
+                Some(Ok(created)) => {
                     tracing::info!("created the topic {name} in the target cluster");
-                    copies.insert(topic.clone(), count);
+                    copies.counts.insert(topic.clone(), count);
+                    copies.ids.insert(topic.clone(), created.topic_id);
+                    copies.created.insert(topic.clone());
                 }
                 Some(Err(fault)) => {
                     refusals.insert(topic.clone(), refusal(&format!("create the topic {name}"), fault));
@@ -210,92 +219,6 @@ impl Topics {
         Ok(refusals)
     }
 
-    /// Changes the settings of copies that differ from those of their originals. Returns the originals whose copies
-    /// would still lose records, and warns of the others that may differ.
-    ///
-    /// # Errors
-    /// A cluster has not answered.
-    pub async fn sync_configs(&mut self, originals: &PartitionCounts) -> Result<Refusals, Failure> {
-        let mut outcome = self.change_configs(originals).await?;
-        if self.learns_from(&outcome.refusals) {
-            outcome = self.change_configs(originals).await?;
-        }
-        let SyncOutcome { refusals, lossy } = outcome;
-        let (held, unsynced): (Refusals, Refusals) =
-            refusals.into_iter().partition(|(topic, _)| lossy.contains(topic));
-        self.unsynced.retain(|topic, _| !originals.contains_key(topic));
-        self.unsynced.extend(unsynced);
-        self.warn_of_unsynced();
-        Ok(held)
-    }
-
-    /// One warning stands for all topics, because a missing right usually concerns all of them.
-    fn warn_of_unsynced(&self) {
-        let key = "settings of copies";
-        let Some(reason) = self.unsynced.values().next() else { return self.warnings.clear(key) };
-        let count = self.unsynced.len();
-        let warning = format!(
-            "copying goes on, but {count} of the copies may have other settings than their originals: {reason}. If \
-             you manage their settings yourself, set sync.topic.configs.enabled=false"
-        );
-        self.warnings.set(key, warning);
-    }
-
-    async fn change_configs(&self, originals: &PartitionCounts) -> Result<SyncOutcome, Failure> {
-        let copies = configs(&self.target, self.remote_topics(originals), Side::Target).await?;
-        let original_configs =
-            configs(&self.source, originals.keys().cloned().collect(), Side::Source).await?;
-        let mut outcome = SyncOutcome::default();
-        let mut changes = BTreeMap::new();
-        let mut changed = Vec::new();
-        for (topic, original) in &original_configs {
-            let name = self.selection.policy.remote_topic(topic);
-            let Some(copy) = copies.get(&name) else { continue };
-            match (original, copy) {
-                (Ok(original), Ok(copy)) => {
-                    let topic_changes = self.selection.config_changes(original, copy)?;
-                    if topic_changes.iter().any(|change| loses_records(&change.name, original, copy)) {
-                        outcome.lossy.insert(topic.clone());
-                    }
-                    if !topic_changes.is_empty() {
-                        changes.insert(Resource { kind: ResourceType::Topic, name }, topic_changes);
-                        changed.push(topic);
-                    }
-                }
-                (Err(reason), _) | (_, Err(reason)) => {
-                    outcome.refusals.insert(topic.clone(), reason.clone());
-                }
-            }
-        }
-        if changes.is_empty() {
-            return Ok(outcome);
-        }
-        let validate_only = false;
-        let results = alter_configs(&self.target, changes, validate_only).await;
-        for topic in changed {
-            let name = self.selection.policy.remote_topic(topic);
-            let resource = Resource { kind: ResourceType::Topic, name: name.clone() };
-            // A target that lacks this request refuses it as a whole.
-            let fault = match &results {
-                Ok(results) => results.get(&resource).and_then(|result| result.as_ref().err()),
-                Err(fault) => Some(fault),
-            };
-            let Some(fault) = fault else {
-                tracing::info!("changed the settings of the topic {name} in the target cluster");
-                continue;
-            };
-            let failed = failure("cannot change settings in the target cluster", fault);
-            // `failure` counts missing rights as transient, but those for one topic must not hold up the others.
-            let is_outage =
-                if results.is_ok() { fault.is_retriable() } else { failed.kind == FailureKind::Transient };
-            if is_outage {
-                return Err(failed);
-            }
-            outcome.refusals.insert(topic.clone(), refusal(&format!("change the settings of {name}"), fault));
-        }
-        Ok(outcome)
-    }
-
     /// Adds the ACLs of the originals to their copies. A source cluster without an authorizer has none.
     ///
     /// # Errors
@@ -336,67 +259,28 @@ fn refusal(request: &str, fault: &ClientFault) -> String {
     failure(format_args!("cannot {request} in the target cluster"), fault).remedy(remedy).message
 }
 
-/// Asks for the numbers of partitions. Leaves out the topics that do not exist, or that the client may not
-/// see.
-async fn partition_counts(
+/// Leaves out the topics that do not exist, or that the client may not see.
+async fn describe(
     cluster: &Cluster,
     names: &[String],
     side: Side,
-) -> Result<PartitionCounts, Failure> {
-    let mut counts = PartitionCounts::new();
+) -> Result<BTreeMap<String, TopicDescription>, Failure> {
+    let mut topics = BTreeMap::new();
     let side = side.name();
     if names.is_empty() {
-        return Ok(counts);
+        return Ok(topics);
     }
     let described = describe_topics(cluster, names, RESPONSE_PARTITIONS_MAX).await;
     let failed = |fault| failure(format_args!("cannot describe the topics of the {side} cluster"), &fault);
     for (name, topic) in described.map_err(failed)? {
         match topic {
             Ok(topic) => {
-                counts.insert(name, topic.partitions.len() as i32);
+                topics.insert(name, topic);
             }
             Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
             Err(fault) if fault.is_retriable() => return Err(failed(fault)),
             Err(fault) => tracing::warn!("cannot describe the topic {name} in the {side} cluster: {fault}"),
         }
     }
-    Ok(counts)
-}
-
-/// Asks for the settings of topics. Leaves out the topics that do not exist.
-async fn configs(cluster: &Cluster, names: Vec<String>, side: Side) -> Result<Configs, Failure> {
-    let mut configs = BTreeMap::new();
-    let side = side.name();
-    if names.is_empty() {
-        return Ok(configs);
-    }
-    let resources: Vec<_> =
-        names.into_iter().map(|name| Resource { kind: ResourceType::Topic, name }).collect();
-    let described = describe_configs(cluster, &resources).await;
-    let failed =
-        |fault| failure(format_args!("cannot read settings of topics in the {side} cluster"), &fault);
-    let described = match described.map_err(failed) {
-        // A cluster that lacks this request refuses it as a whole.
-        Err(refused) if refused.kind != FailureKind::Transient => {
-            return Ok(resources
-                .iter()
-                .map(|topic| (topic.name.clone(), Err(refused.message.clone())))
-                .collect());
-        }
-        described => described?,
-    };
-    for (Resource { name, .. }, found) in described {
-        match found {
-            Ok(found) => {
-                configs.insert(name, Ok(found));
-            }
-            Err(fault) if is_error(&fault, ErrorCode::UnknownTopicOrPartition) => {}
-            Err(fault) if fault.is_retriable() => return Err(failed(fault)),
-            Err(fault) => {
-                let what = format!("cannot read the settings of the topic {name} in the {side} cluster");
-                configs.insert(name, Err(failure(what, &fault).remedy("allow DESCRIBE_CONFIGS").message));
-            }
-        }
-    }
-    Ok(configs)
+    Ok(topics)
 }

@@ -247,6 +247,8 @@ fn a_copy_accepts_the_timestamps_that_its_original_has_accepted() {
     assert_eq!(values(&[], &[]), ["9223372036854775807", "86400000"]);
     assert_eq!(values(&[], &original), ["9223372036854775807"]);
     assert_eq!(values(&[("config.properties.exclude", "other")], &[]), ["86400000"; 2]);
+    let appended = [("config.properties.exclude", "log.message.timestamp.before.max.ms, other")];
+    assert_eq!(values(&appended, &[]), values(&[], &[]));
 }
 
 #[test]

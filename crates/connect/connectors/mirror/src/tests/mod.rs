@@ -28,7 +28,7 @@ pub fn settings(table: &[Setting], pairs: &[(&str, &str)]) -> Settings {
 }
 
 /// A record of `t-0` that has only its offset.
-fn consumed(offset: i64) -> ConsumedRecord {
+pub fn consumed(offset: i64) -> ConsumedRecord {
     ConsumedRecord {
         partition: TopicPartition::new("t", 0),
         offset,
