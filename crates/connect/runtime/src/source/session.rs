@@ -148,7 +148,9 @@ impl Session<'_> {
             // The producer runs on this thread, and a source with a backlog may never wait.
             tokio::task::yield_now().await;
             self.wait_for_acknowledgements(self.output.waiting_bytes_max).await?;
-            if self.output.is_commit_due(self.instance, batch.ends_transaction) {
+            if batch.requests_commit && !self.output.is_transactional() {
+                self.commit_before_next_poll().await?;
+            } else if self.output.is_commit_due(self.instance, batch.ends_transaction) {
                 self.commit().await?;
             } else if !self.output.is_transactional() {
                 self.deliver_receipts().await?;
@@ -263,6 +265,16 @@ impl Session<'_> {
         }
         let committed: Vec<SourceOffset> = take(&mut self.submitted.offsets).into_values().collect();
         if committed.is_empty() { Ok(()) } else { self.task.committed(&committed).await }
+    }
+
+    /// Fulfils [`Batch::request_commit`]. Unlike an ordinary commit, this one cannot be left to the next.
+    async fn commit_before_next_poll(&mut self) -> Result<(), Failure> {
+        self.flush_and_wait().await?;
+        self.commit().await?;
+        if !self.submitted.offsets.is_empty() {
+            return Err(Failure::transient("cannot commit the offsets that must precede the next records"));
+        }
+        Ok(())
     }
 
     /// The keys and values of the offsets that can be committed. It fails if the task may no longer commit.

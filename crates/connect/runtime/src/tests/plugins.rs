@@ -213,6 +213,7 @@ impl Source for Numbers {
         }
         batch.set_offset(&partition(), Fields::default().with("n", next));
         batch.ends_transaction = next % 3 == 0;
+        batch.requests_commit = happens("commit");
         self.last = next;
         Ok(())
     }

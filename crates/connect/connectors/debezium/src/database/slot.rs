@@ -45,12 +45,24 @@ pub fn named(options: &Options, failure: Failure) -> Failure {
     failure.context(format!("replication slot {}", options.text(&SLOT)))
 }
 
+/// The SQLSTATE of a missing right, as a failure's message has it.
+const INSUFFICIENT_PRIVILEGE: &str = "(SQLSTATE 42501)";
+
 /// Opens a connection for replication commands.
 pub async fn connect(
     mut options: klamm_connect_postgres::connection::Options,
 ) -> Result<Connection, Failure> {
     options.parameters.push(("replication".to_owned(), "database".to_owned()));
-    session::open(&options).await
+    // Since version 16, the server's message does not say which right is missing.
+    session::open(&options).await.map_err(|failure| {
+        if failure.message.contains(INSUFFICIENT_PRIVILEGE) {
+            failure.remedy(
+                "for replication, the role needs CONNECT on the database and the attribute REPLICATION",
+            )
+        } else {
+            failure
+        }
+    })
 }
 
 pub async fn state(connection: &mut Connection, options: &Options) -> Result<Slot, Failure> {

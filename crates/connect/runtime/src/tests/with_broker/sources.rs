@@ -86,6 +86,19 @@ async fn a_refused_record_stops_the_task_before_its_offset() {
 
 #[tokio::test]
 #[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
+async fn a_requested_commit_precedes_the_next_poll() {
+    let site = Site::new("requested");
+    let (name, harness) = (&site.name, site.worker("offset.flush.interval.ms=3600000").await);
+    harness.start_task(id(name, 0), &source(&site, "count=4\nscript=commit@2,block@3"), None);
+    noted(name, "[block@3]").await;
+    let committed = journal(name, "committed");
+    note(name, "release".to_owned());
+    harness.worker.stop_all().await;
+    assert_eq!(committed, ["2"]);
+}
+
+#[tokio::test]
+#[ignore = "needs the broker that KLAMM_TEST_BOOTSTRAP names"]
 async fn an_own_topic_of_offsets_takes_precedence_and_is_reset_with_the_workers() {
     for (test, worker) in [("own", ""), ("own-once", EXACTLY_ONCE)] {
         let site = Site::new(test);
