@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use klamm_base::ErrorCode;
-use klamm_wire::describe_configs::DescribeConfigsResource;
 pub use klamm_wire::describe_configs::DescribeConfigsResourceResult;
+use klamm_wire::describe_configs::{DescribeConfigsResource, DescribeConfigsResult};
 use klamm_wire::incremental_alter_configs::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::{
     ApiKey, DescribeConfigsRequest, IncrementalAlterConfigsRequest, ListConfigResourcesRequest,
@@ -85,12 +85,28 @@ pub async fn describe_configs(
             Some(node_id) => cluster.send_to_node(node_id, &request).await?,
             None => cluster.send_to_any(&request).await?,
         };
-        for (resource, told) in resources.into_iter().zip(response.results) {
-            let checked = ClientFault::check(told.error_code, told.error_message);
-            found.insert(resource, checked.map(|()| told.configs));
-        }
+        found.extend(paired(resources, response.results));
     }
     Ok(found)
+}
+
+/// Finds the result of each resource by its type and name. Kafka moves the denied ones to the end.
+fn paired(
+    resources: Vec<Resource>,
+    results: Vec<DescribeConfigsResult>,
+) -> ByResource<Vec<DescribeConfigsResourceResult>> {
+    let mut by_name = BTreeMap::new();
+    for told in results {
+        let checked = ClientFault::check(told.error_code, told.error_message).map(|()| told.configs);
+        by_name.insert((told.resource_type, told.resource_name), checked);
+    }
+    let mut found = BTreeMap::new();
+    for resource in resources {
+        if let Some(result) = by_name.remove(&(resource.kind as i8, resource.name.clone())) {
+            found.insert(resource, result);
+        }
+    }
+    found
 }
 
 /// Changes settings. For each resource, either all changes are applied or none.
@@ -185,4 +201,26 @@ fn by_node<T>(
         by_node.entry(node_of(&item)).or_default().push(item);
     }
     by_node
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn results_belong_to_their_resources_in_any_order() {
+        let topic = |name: &str| Resource { kind: ResourceType::Topic, name: name.to_owned() };
+        let result = |name: &str, error: ErrorCode| DescribeConfigsResult {
+            error_code: error.code(),
+            error_message: None,
+            resource_type: ResourceType::Topic as i8,
+            resource_name: name.to_owned(),
+            configs: Vec::new(),
+        };
+        let results =
+            vec![result("allowed", ErrorCode::None), result("denied", ErrorCode::TopicAuthorizationFailed)];
+        let found = paired(vec![topic("denied"), topic("allowed")], results);
+        assert!(found[&topic("allowed")].is_ok());
+        assert!(found[&topic("denied")].is_err());
+    }
 }
