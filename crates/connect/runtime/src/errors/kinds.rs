@@ -39,7 +39,7 @@ pub fn produce_failure(fault: &ProduceFault) -> Failure {
     match fault {
         ProduceFault::Client(inner) => match inner.error_code() {
             Some(MessageTooLarge) => Failure::bad_record(fault)
-                .remedy("raise the topic's max.message.bytes, or set the producer's compression.type=zstd"),
+                .remedy("raise max.message.bytes of the topic that is written to, or set the producer's compression.type=zstd"),
             Some(InvalidRecord | InvalidTimestamp) => Failure::bad_record(fault),
             Some(ErrorCode::InvalidTopicException) => request_failure(inner).remedy(
                 "if the name comes from a record, add a RegexRouter that replaces its invalid characters",

@@ -7,6 +7,7 @@ use klamm_connect_postgres::connection::Connection;
 use tracing::{info, warn};
 
 use super::coverage::{check_operations, check_tables};
+use super::session::INSUFFICIENT_PRIVILEGE;
 use super::survey;
 use crate::settings::Options;
 use crate::settings::supported::{PUBLICATION, PUBLICATION_MODE};
@@ -19,6 +20,12 @@ const IDENTITY_LOCK_MS: u32 = 100;
 const PUBLICATION_LOCK_MS: u32 = 2000;
 /// Pause before the second attempt at a start. The worker makes all further ones by restarting the task.
 const LOCK_PAUSE: Duration = Duration::from_secs(1);
+/// Maximum number of characters of a statement in a failure.
+const QUOTED_MAX: usize = 200;
+/// A new owner for the tables would be no remedy: the application could no longer alter them.
+const RIGHTS: &str = "the connector's role needs CREATE on the database, and must be a member of the roles that \
+    own the publication and the tables (GRANT owner TO role), which gives it all their rights. Or let a superuser \
+    maintain the publication, and set publication.autocreate.mode=disabled. Only a superuser can publish all tables";
 const LATER_TABLES: &str = "The task will publish all tables, also later ones. PostgreSQL refuses updates and \
     deletes in a later table without a primary key until it has a replica identity, which a running task by \
     default sets within seconds. publication.autocreate.mode=filtered avoids that, but then only a snapshot \
@@ -114,7 +121,9 @@ pub async fn run(connection: &mut Connection, step: &Step) -> Result<(), Failure
 async fn execute(connection: &mut Connection, sql: &str, lock_ms: u32) -> Result<(), Failure> {
     // A commit that waits for a synchronous standby would keep its locks.
     let limited = format!("SET LOCAL lock_timeout = {lock_ms}; SET LOCAL synchronous_commit = local; {sql}");
-    let outcome = connection.query(&limited).await;
-    outcome.map_err(|error| Failure::from(error).context(format!("{sql:.200}")))?;
-    Ok(())
+    let Err(error) = connection.query(&limited).await else { return Ok(()) };
+    let lacks_right = error.code() == Some(INSUFFICIENT_PRIVILEGE);
+    let omission = if sql.chars().count() > QUOTED_MAX { " ..." } else { "" };
+    let failure = Failure::from(error).context(format!("{sql:.QUOTED_MAX$}{omission}"));
+    Err(if lacks_right { failure.remedy(RIGHTS) } else { failure })
 }

@@ -3,6 +3,9 @@
 use klamm_connect_api::Failure;
 use klamm_connect_postgres::connection::{Connection, Options};
 
+/// The SQLSTATE of a missing right.
+pub const INSUFFICIENT_PRIVILEGE: &str = "42501";
+
 /// Turns off the timeouts that would end a long snapshot. Older servers refuse a login that names them.
 const NO_TIMEOUTS: &str = "SELECT set_config(name, '0', false) FROM pg_settings \
                            WHERE name IN ('transaction_timeout', 'idle_session_timeout')";

@@ -45,9 +45,6 @@ pub fn named(options: &Options, failure: Failure) -> Failure {
     failure.context(format!("replication slot {}", options.text(&SLOT)))
 }
 
-/// The SQLSTATE of a missing right, as a failure's message has it.
-const INSUFFICIENT_PRIVILEGE: &str = "(SQLSTATE 42501)";
-
 /// Opens a connection for replication commands.
 pub async fn connect(
     mut options: klamm_connect_postgres::connection::Options,
@@ -55,7 +52,7 @@ pub async fn connect(
     options.parameters.push(("replication".to_owned(), "database".to_owned()));
     // Since version 16, the server's message does not say which right is missing.
     session::open(&options).await.map_err(|failure| {
-        if failure.message.contains(INSUFFICIENT_PRIVILEGE) {
+        if failure.message.contains(&format!("SQLSTATE {}", session::INSUFFICIENT_PRIVILEGE)) {
             failure.remedy(
                 "for replication, the role needs CONNECT on the database and the attribute REPLICATION",
             )

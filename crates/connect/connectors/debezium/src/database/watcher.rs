@@ -4,8 +4,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use klamm_connect_api::{Failure, FailureKind};
-use klamm_connect_postgres::connection::{Connection, quote_identifier};
+use klamm_connect_api::Failure;
+use klamm_connect_postgres::connection::Connection;
 use tokio::time::Instant;
 
 use super::status::StatusWarnings;
@@ -13,7 +13,6 @@ use super::{publication, standbys, survey};
 use crate::events::Relation;
 use crate::settings::Options;
 use crate::settings::operation::CATALOG_INTERVAL;
-use crate::settings::supported::USER;
 use crate::tables::publishing::Planner;
 use crate::tables::{Inventory, Ledger, Signal};
 
@@ -23,6 +22,8 @@ const PAUSE_FACTOR: u32 = 50;
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Pause after a statement has failed. Each attempt can delay the application for a moment.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
+/// Warnings are sorted by their keys, and a list of connectors shows only the first. This one is the most urgent.
+const BROKEN_TABLES: &str = "! refused updates";
 
 pub struct Watcher {
     options: Rc<Options>,
@@ -84,9 +85,12 @@ impl Watcher {
         self.about_standbys.replace(stall.into_iter().collect());
         let planner = Planner::new(&self.inventory, &self.options)?;
         let mut warnings = ledger.warnings(&self.connector);
-        warnings.extend(planner.broken_tables());
         warnings.extend(planner.omissions());
         self.about_tables.replace(warnings);
+        match planner.broken_tables() {
+            Some(message) => self.options.warnings.set(BROKEN_TABLES, message),
+            None => self.options.warnings.clear(BROKEN_TABLES),
+        }
         self.next_check = Instant::now() + pause.max(self.options.settings.millis(&CATALOG_INTERVAL));
         Ok(())
     }
@@ -98,7 +102,7 @@ impl Watcher {
         let mut warnings: Vec<String> = refusal.into_iter().collect();
         for step in &steps {
             if let Err(failure) = publication::run(connection, step).await {
-                warnings.push(retry_warning(&failure, self.options.text(&USER)));
+                warnings.push(format!("The task will try again to run {failure}"));
                 self.next_statements = Instant::now() + RETRY_PAUSE;
             }
         }
@@ -118,30 +122,5 @@ impl Watcher {
             }
         }
         self.about_signals.replace(warnings);
-    }
-}
-
-/// One role must own both the publication and the table, so the table's owner cannot run the statement either.
-fn retry_warning(failure: &Failure, role: &str) -> String {
-    let warning = format!("The task will try again to run {failure}");
-    if failure.kind == FailureKind::Transient {
-        return warning;
-    }
-    format!(
-        "{warning}. Its role must own the publication and the table. For a table of another role, a superuser \
-         runs ALTER TABLE ... OWNER TO {}, and in the same transaction grants the former owner the rights that \
-         it needs on the table and its sequences",
-        quote_identifier(role)
-    )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_new_owner_is_advised_for_a_refusal_but_not_for_a_lock() {
-        assert!(retry_warning(&Failure::fatal("must be owner"), "cdc").contains(r#"OWNER TO "cdc""#));
-        assert!(!retry_warning(&Failure::transient("lock timeout"), "cdc").contains("OWNER"));
     }
 }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use klamm_connect_api::{Failure, Fields, Value};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tracing::warn;
+use tracing::{info, warn};
 
 use super::definition::{Definition, Effect};
 use super::inventory::{Inventory, TableInfo};
@@ -281,6 +281,9 @@ impl Ledger {
         }
         if is_repaired {
             let truncates = effect == Effect::RemovedRows && may_truncate(table, options);
+            let start =
+                if truncates { "a truncate event and a snapshot follow" } else { "a snapshot follows" };
+            info!("DDL may have changed the rows of {} without events; {start}", table.id());
             self.queue.add(Job::repair(table.oid, truncates));
             return false;
         }

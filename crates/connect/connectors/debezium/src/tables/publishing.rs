@@ -125,6 +125,12 @@ impl<'a> Planner<'a> {
         }
         let is_missing = table.identity == Identity::Default && self.breaks(table, &table.identity);
         let may_set = is_ours && self.options.settings.flag(&MISSING_IDENTITIES);
+        // FULL may date from a time without a key. A generated column has then made the updates fail.
+        let is_full_unusable = table.identity == Identity::Full && self.breaks(table, &Identity::Full);
+        let is_published = self.inventory.published_by(table).is_some();
+        if is_full_unusable && is_published && may_set && table.is_key_immediate {
+            return Ok(Identity::Default);
+        }
         let needs_full = is_missing && may_set && !self.breaks(table, &Identity::Full);
         Ok(if needs_full { Identity::Full } else { table.identity.clone() })
     }

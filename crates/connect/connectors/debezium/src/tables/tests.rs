@@ -145,6 +145,20 @@ fn no_table_is_published_whose_updates_would_fail() {
 }
 
 #[test]
+fn a_table_with_a_key_loses_the_identity_full_when_that_breaks_its_updates() {
+    let options = options(&[]);
+    for (generated, expected) in
+        [("", None), ("v", Some(r#"ALTER TABLE "public"."t1" REPLICA IDENTITY DEFAULT"#))]
+    {
+        let mut tables =
+            inventory(&[TableInfo { identity: Identity::Full, generated: generated.into(), ..table(1) }]);
+        tables.publication.as_mut().expect("one for all tables").is_managed = true;
+        let (steps, _) = Planner::new(&tables, &options).expect("valid").steps().expect("no refusal");
+        assert_eq!(steps.first().map(|step| step.identities[0].as_str()), expected);
+    }
+}
+
+#[test]
 fn a_renamed_hidden_column_is_copied_only_on_request() {
     let options = options(&REPAIRS);
     for is_masked in [true, false] {

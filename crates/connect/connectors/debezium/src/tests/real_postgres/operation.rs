@@ -270,6 +270,23 @@ fn the_probe_warns_if_the_default_publishes_later_tables() {
 
 #[test]
 #[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn the_advised_membership_lets_a_role_publish_the_tables_of_another() {
+    run(async {
+        let setup = "DROP ROLE IF EXISTS cdc_member, cdc_owner; CREATE ROLE cdc_member LOGIN REPLICATION;
+            CREATE ROLE cdc_owner; ALTER TABLE items OWNER TO cdc_owner;
+            GRANT CREATE ON DATABASE cdc_owners TO cdc_member";
+        let mut database = Database::create("owners", &format!("{ITEMS} {setup}")).await;
+        let more = [("database.user", "cdc_member"), ("table.include.list", "public.items")];
+        let given = settings(database.properties(&more));
+        let problems = PostgresSource::probe(&given, &context(None)).await;
+        assert!(problems[0].message.contains("GRANT owner TO role"), "{problems:?}");
+        database.sql("GRANT cdc_owner TO cdc_member").await;
+        assert_eq!(PostgresSource::probe(&given, &context(None)).await, []);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
 fn the_probe_does_not_advise_a_requested_identity() {
     run(async {
         let database =
