@@ -15,6 +15,8 @@ use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs
 use klamm_client_core::{ClientFault, Cluster, ProducerOptions};
 use tokio::time::{Instant, timeout};
 
+use super::encoded::EncodedRecord;
+
 /// No larger record counts as safe. It is half of a topic's default limit. Such a record nearly fills a request,
 /// so waiting for it costs little.
 const SAFE_BYTES_MAX: usize = 512 * 1024;
@@ -60,14 +62,15 @@ impl Limits {
         Limits { cluster, ceiling, topics: BTreeMap::new(), failed: None }
     }
 
-    /// The greatest `RecordRef::size` that the topic is sure to accept. Asks the cluster if necessary.
-    pub async fn safe_bytes(&mut self, topic: &Arc<str>, now: Instant) -> usize {
+    /// The greatest `RecordRef::size` that the topic is sure to accept. Asks the cluster if necessary, and then
+    /// also for the other topics of `batch`.
+    pub async fn safe_bytes(&mut self, topic: &Arc<str>, batch: &[EncodedRecord], now: Instant) -> usize {
         if let Some(limit) = self.topics.get(topic)
             && !limit.is_due(now, AGE_MAX)
         {
             return limit.safe_bytes().min(self.ceiling);
         }
-        Box::pin(self.read(topic, now)).await;
+        Box::pin(self.read(topic, batch, now)).await;
         self.topics.get(topic).map_or(0, Limit::safe_bytes).min(self.ceiling)
     }
 
@@ -79,10 +82,13 @@ impl Limits {
     }
 
     /// Reads the limit of a topic, and those of others that would soon need a request of their own.
-    async fn read(&mut self, topic: &Arc<str>, now: Instant) {
+    async fn read(&mut self, topic: &Arc<str>, batch: &[EncodedRecord], now: Instant) {
         self.topics.entry(topic.clone()).or_default().asked = Some(now);
         if self.failed.is_some_and(|failed| now.duration_since(failed) < AGE_MAX) {
             return;
+        }
+        for run in batch.chunk_by(|a, b| a.topic == b.topic) {
+            self.topics.entry(run[0].topic.clone()).or_default();
         }
         let resource = |name: &str| Resource { kind: ResourceType::Topic, name: name.to_owned() };
         let mut resources = vec![resource(topic)];
@@ -112,10 +118,13 @@ impl Limit {
 
     /// Without an answer, the earlier limit stays.
     fn apply(&mut self, answer: Result<Option<usize>, ClientFault>, now: Instant) {
+        let is_before_first_record = self.asked.is_none() && !self.was_missing;
         self.asked = Some(now);
         match answer.map_err(|fault| fault.error_code()) {
             Ok(configured) => self.configured = configured,
             Err(Some(ErrorCode::TopicAuthorizationFailed)) => self.is_denied = true,
+            // The task may create the topic before its turn in the batch, so this answer does not count.
+            Err(Some(ErrorCode::UnknownTopicOrPartition)) if is_before_first_record => self.asked = None,
             // Only once, so that a broker that never describes the topic does not slow down every record.
             Err(Some(ErrorCode::UnknownTopicOrPartition)) if !self.was_missing => {
                 self.was_missing = true;
@@ -169,7 +178,11 @@ mod tests {
     fn only_the_first_record_of_a_missing_topic_is_sent_alone() {
         let now = Instant::now();
         let mut limit = Limit::default();
+        // The request for an earlier topic of the batch includes this one.
+        limit.apply(refused(ErrorCode::UnknownTopicOrPartition), now);
+        assert!(limit.is_due(now, AGE_MAX));
         for (safe_bytes, is_due) in [(0, true), (ASSUMED_BYTES, false)] {
+            limit.asked = Some(now);
             limit.apply(refused(ErrorCode::UnknownTopicOrPartition), now);
             assert_eq!((limit.safe_bytes(), limit.is_due(now, AGE_MAX)), (safe_bytes, is_due));
         }

@@ -65,7 +65,7 @@ impl Sender {
                 }
                 self.destinations.prepare(topic).await?;
                 let unsent = &records[records.len() - rest.len()..];
-                let safe_count = count_safe(topic, unsent, output, now).await;
+                let safe_count = count_safe(topic, unsent, encoded, output, now).await;
                 let (part, later) = rest.split_at(safe_count.max(1));
                 rest = later;
                 let results = match output.producer.send_all(topic, &unsent[..part.len()]).await {
@@ -106,14 +106,14 @@ impl Sender {
         if results.iter().all(Result::is_ok) {
             output.limits.note_accepted(topic, record.size());
         }
-        self.compress_if_too_large(topic, &[record], results).await
+        self.compress_if_too_large(topic, record, results).await
     }
 
     /// A topic's limit applies after compression, so MirrorMaker can read records that are far above it.
     async fn compress_if_too_large(
         &mut self,
         topic: &str,
-        records: &[RecordRef<'_>],
+        record: RecordRef<'_>,
         results: Results,
     ) -> Result<Results, Failure> {
         let Some(properties) = &self.compressing else { return Ok(results) };
@@ -133,7 +133,7 @@ impl Sender {
             }
         };
         let producer = self.compressor.insert(producer);
-        let sent = producer.send_all(topic, records).await;
+        let sent = producer.send_all(topic, &[record]).await;
         producer.flush().await;
         match sent {
             Ok(sent) => Ok(sent.results().await),
@@ -143,12 +143,18 @@ impl Sender {
 }
 
 /// Number of records before the first one that has to be sent alone.
-async fn count_safe(topic: &Arc<str>, records: &[RecordRef<'_>], output: &mut Output, now: Instant) -> usize {
+async fn count_safe(
+    topic: &Arc<str>,
+    records: &[RecordRef<'_>],
+    batch: &Encoded,
+    output: &mut Output,
+    now: Instant,
+) -> usize {
     // A refusal aborts the whole transaction, with the records that have overtaken the refused one.
     if output.is_transactional() {
         return records.len();
     }
-    let safe_bytes = output.limits.safe_bytes(topic, now).await;
+    let safe_bytes = output.limits.safe_bytes(topic, &batch.records, now).await;
     records.iter().take_while(|record| record.size() <= safe_bytes).count()
 }
 
