@@ -42,6 +42,13 @@ class Side:
         for changed in self.admin.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, topic, incremental_configs=[entry])]).values():
             changed.result()
 
+    def setting(self, topic: str, name: str) -> str:
+        resource = ConfigResource(ResourceType.TOPIC, topic)
+        return str(self.admin.describe_configs([resource])[resource].result()[name].value)
+
+    def wait_for_setting(self, topic: str, name: str, value: str) -> None:
+        wait_for(f"{topic} has {name}={value}", lambda: self.setting(topic, name) == value, PATIENCE)
+
     def deny(self, operation: AclOperation, topic: str) -> None:
         """Leaves all other rights on the topic."""
         rights = ((AclOperation.ALL, AclPermissionType.ALLOW), (operation, AclPermissionType.DENY))
@@ -270,8 +277,26 @@ def unknown_settings(home: pathlib.Path) -> None:
         with mirror(home, source, target, "sync.topic.configs.enabled = false", "sync.topic.acls.enabled = false"):
             wait_for_log(home, "such as A.short with its retention.ms")
             target.wait_for_last("A.hidden", "first")
-        copy = ConfigResource(ResourceType.TOPIC, "A.hidden")
-        assert target.admin.describe_configs([copy])[copy].result()["retention.ms"].value == "-1"
+        assert target.setting("A.hidden", "retention.ms") == "-1"
+
+
+def other_defaults(home: pathlib.Path) -> None:
+    """A copy with a shorter default has a warning. The connector keeps the original's value if a user sets it there."""
+    for default, retention in (("log.retention.ms=-1", "-1"), ("log.retention.hours=720", "2592000000")):
+        (home / "log").unlink(missing_ok=True)
+        with Dev((*SETTINGS, default)) as broker, cluster() as target:
+            source = Side(broker.bootstrap)
+            source.create("t")
+            source.write("t", ["first"])
+            with mirror(home, source, target, "sync.topic.configs.interval.seconds = 1"):
+                wait_for_log(home, "such as A.t with its retention.ms")
+                target.wait_for_last("A.t", "first")
+                target.alter("A.t", "retention.ms", retention)
+                # Two changes, because the request that removes settings follows the one that makes the first.
+                for segment_ms in ("8000000", "9000000"):
+                    source.alter("t", "segment.ms", segment_ms)
+                    target.wait_for_setting("A.t", "segment.ms", segment_ms)
+                assert target.setting("A.t", "retention.ms") == retention
 
 
 def old_timestamps(home: pathlib.Path) -> None:
@@ -350,7 +375,7 @@ def new_target(home: pathlib.Path) -> None:
 
 
 CASES = (one_coordinator_down, target_coordinator_down, source_down, large_records, old_timestamps, future_timestamps,
-         empty_partition, deleted_copy, new_target, refused_record, refused_settings, unknown_settings)
+         empty_partition, deleted_copy, new_target, refused_record, refused_settings, unknown_settings, other_defaults)
 
 if __name__ == "__main__":
     for case in CASES:

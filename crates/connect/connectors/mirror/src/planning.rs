@@ -50,6 +50,11 @@ impl Periodic {
         is_due
     }
 
+    /// Begins a whole interval now, unless the work is disabled.
+    pub fn restart(&mut self) {
+        self.due = self.due.map(|_| Instant::now() + self.interval);
+    }
+
     /// Makes the work due after at most `pause`, unless it is disabled.
     pub fn make_due_within(&mut self, pause: Duration) {
         self.due = self.due.map(|due| due.min(Instant::now() + pause));
@@ -117,6 +122,10 @@ mod tests {
         work.make_due_within(Duration::from_secs(60));
         assert!(wait_for_any(&[&work]).await && work.take_if_due());
         assert_eq!(start.elapsed().as_secs(), 660);
+        work.make_due_within(Duration::ZERO);
+        work.restart();
+        assert!(wait_for_any(&[&work]).await);
+        assert_eq!(start.elapsed().as_secs(), 1260);
         assert!(periodic("true", "9223372036854775807").take_if_due());
         assert!(!wait_for_any(&[&periodic("false", "1"), &periodic("true", "-1")]).await);
     }

@@ -7,7 +7,8 @@ use klamm_client_core::admin::configs::{Change, alter_configs};
 use klamm_connect_api::Failure;
 
 use super::described_configs::{configs, topic_resource, with_alternative};
-use super::differences::{KEEPING_CONFIGS, Pair};
+use super::differences::Pair;
+use super::exclusion::{self, EXCLUDE_LIST};
 use super::readiness::Comparison;
 use super::selection::OWN_PREFIX;
 use super::topics::Topics;
@@ -60,34 +61,38 @@ impl Topics {
         Ok(comparisons)
     }
 
-    /// For a connector that does not copy settings: warns of copies that remove records which their originals keep.
-    /// It is no failure if the settings may not be read.
+    /// Warns of copies that remove records which their originals keep, and returns these originals. That also
+    /// happens with the intended settings, if the clusters have different defaults. It is no failure if the
+    /// settings may not be read.
     ///
     /// # Errors
     /// A cluster has not answered.
-    pub async fn warn_of_losses(&self, topics: &[String]) -> Result<(), Failure> {
-        let mut losses = Vec::new();
-        for pair in self.pairs(topics).await?.into_values().flatten() {
-            for name in KEEPING_CONFIGS {
-                if pair.loses_records(name) && !self.selection.excludes_config(name)? {
-                    losses.push((pair.copy_name.clone(), name));
+    pub async fn warn_of_losses(&self, topics: &[String]) -> Result<Vec<String>, Failure> {
+        let mut losses = BTreeMap::new();
+        for (topic, pair) in self.pairs(topics).await? {
+            let Ok(pair) = pair else { continue };
+            for name in pair.causes_of_loss() {
+                if !self.selection.excludes_config(name)? {
+                    losses.insert(topic, name);
                     break;
                 }
             }
         }
         let key = "retention of copies";
-        let Some((copy, name)) = losses.first() else {
+        let Some((topic, name)) = losses.first_key_value() else {
             self.warnings.clear(key);
-            return Ok(());
+            return Ok(Vec::new());
         };
+        let copy = self.selection.policy.remote_topic(topic);
         let warning = format!(
-            "{} of the copies remove records that their originals keep, such as {copy} with its {name}; give it the \
-             original's value. If you intend that, append {name} to the value or default of \
-             config.properties.exclude",
-            losses.len()
+            "{} of the copies remove records that their originals keep, such as {copy} with its {name}; set the \
+             value of {topic} on that copy. For new copies, give the target's brokers the defaults of the \
+             source's. {}",
+            losses.len(),
+            exclusion::offer(&[name])
         );
         self.warnings.set(key, warning);
-        Ok(())
+        Ok(losses.into_keys().collect())
     }
 
     /// Reads the settings of originals and their copies. Leaves out those of which one does not exist.
@@ -133,7 +138,8 @@ impl Topics {
 
 fn lacks_own(copy: &str, fault: &ClientFault) -> String {
     let cause = format_args!("cannot give {copy} the settings klamm.* of its original");
-    let remedy = "if the target is Klamm, allow ALTER_CONFIGS on the copy; otherwise append klamm.* to the value or \
-                  default of config.properties.exclude";
+    let remedy = format!(
+        "if the target is Klamm, allow ALTER_CONFIGS on the copy; otherwise append klamm.* to {EXCLUDE_LIST}"
+    );
     failure(cause, fault).remedy(remedy).message
 }

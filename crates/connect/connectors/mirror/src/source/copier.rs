@@ -173,10 +173,10 @@ impl Copier {
         Stretch { topic_id: self.topic_id.unwrap_or_default(), number: self.jumps }
     }
 
-    /// Adds all records that a poll has returned for this partition, and the offset after them.
+    /// Adds consecutive records of this partition to the batch, with the offset of the last one.
     ///
     /// Only two kinds of records get a receipt, and with it an offset sync: one after every `lag_max`
-    /// records, and the last one of the poll.
+    /// records, and the last one of each call.
     pub fn copy(
         &mut self,
         records: impl ExactSizeIterator<Item = ConsumedRecord>,

@@ -13,11 +13,14 @@ use crate::requests::{failure, is_error};
 /// The settings of each topic, or why they cannot be read.
 type Configs = BTreeMap<String, Result<Vec<TopicConfig>, String>>;
 
+/// Maximum number of topics in a request. A response has all their settings, and brokers limit its size.
+const TOPICS_PER_REQUEST: usize = 500;
+
 /// Without the comparison, nothing notices a copy that removes records, so the user has to rule that out first.
 const WITHOUT_COMPARISON: &str = "Or make sure yourself that each copy has the cleanup.policy and at least the \
                                   retention of its original, and set sync.topic.configs.enabled=false";
 
-/// Adds to the reason why settings cannot be read how to do without them.
+/// Adds to the reason why a comparison holds a topic how to do without comparisons.
 pub fn with_alternative(reason: &str) -> String {
     format!("{}. {WITHOUT_COMPARISON}", reason.trim_end_matches('.'))
 }
@@ -32,11 +35,16 @@ pub fn topic_resource(name: String) -> Resource {
 /// The cluster has not answered.
 pub async fn configs(cluster: &Cluster, names: Vec<String>, side: Side) -> Result<Configs, Failure> {
     let mut configs = BTreeMap::new();
-    let side = side.name();
-    if names.is_empty() {
-        return Ok(configs);
+    for chunk in names.chunks(TOPICS_PER_REQUEST) {
+        configs.extend(request_configs(cluster, chunk, side).await?);
     }
-    let resources = Vec::from_iter(names.into_iter().map(topic_resource));
+    Ok(configs)
+}
+
+async fn request_configs(cluster: &Cluster, names: &[String], side: Side) -> Result<Configs, Failure> {
+    let mut configs = BTreeMap::new();
+    let side = side.name();
+    let resources = Vec::from_iter(names.iter().cloned().map(topic_resource));
     let described = describe_configs(cluster, &resources).await;
     let failed =
         |fault| failure(format_args!("cannot read settings of topics in the {side} cluster"), &fault);

@@ -3,11 +3,12 @@
 use klamm_client_core::admin::configs::Change;
 use klamm_client_core::{ClientFault, ErrorCode};
 
-use super::selection::{DYNAMIC_TOPIC_CONFIG, OWN_PREFIX, TopicConfig, is_same_value};
+use super::described_configs::with_alternative;
+use super::exclusion;
+use super::selection::{
+    DYNAMIC_TOPIC_CONFIG, KEEPING_CONFIGS, OWN_PREFIX, TopicConfig, find, is_same_value, value,
+};
 use crate::requests::{failure, is_error};
-
-/// The settings that decide how long a topic keeps its records.
-pub const KEEPING_CONFIGS: [&str; 3] = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
 /// The settings of an original and of its copy.
 pub struct Pair {
@@ -33,11 +34,17 @@ impl Pair {
         !has_default && !has(value(&self.original, &change.name))
     }
 
+    /// The settings that the copy must take from its original to keep the same records.
+    pub fn causes_of_loss(&self) -> impl Iterator<Item = &'static str> {
+        // The retention of an original that deletes nothing would not help its copy.
+        let deletes = has_policy(&self.original, "delete");
+        let relevant = KEEPING_CONFIGS.into_iter().filter(move |name| deletes || *name == "cleanup.policy");
+        relevant.filter(|name| self.loses_records(name))
+    }
+
     /// Whether the setting `name` lets the copy remove records that its original keeps.
-    pub fn loses_records(&self, name: &str) -> bool {
+    fn loses_records(&self, name: &str) -> bool {
         let Pair { original, copy, .. } = self;
-        let has_policy =
-            |configs: &[TopicConfig], policy: &str| value(configs, "cleanup.policy").contains(policy);
         // A negative number is no limit.
         let limit = |configs: &[TopicConfig]| value(configs, name).parse::<u64>().unwrap_or(u64::MAX);
         match name {
@@ -66,17 +73,14 @@ impl Pair {
             "let the target accept these values, or change the copy yourself".to_owned()
         };
         let names = Vec::from_iter(changes.iter().map(|change| change.name.as_str()));
-        let condition = if names.iter().any(|name| self.loses_records(name)) {
-            "As it is, the copy removes records that its original keeps. Only if you intend that"
+        let loss = if names.iter().any(|name| self.loses_records(name)) {
+            " As it is, the copy removes records that its original keeps."
         } else {
-            "To keep the copy as it is"
+            ""
         };
-        let remedy = format!(
-            "{correction}. {condition}, append {} to the value or default of config.properties.exclude, or set \
-             sync.topic.configs.enabled=false",
-            names.join(", ")
-        );
-        failure(cause, fault).remedy(remedy).message
+        let offer = exclusion::offer(&exclusion::candidates(&names, &fault.to_string()));
+        let refusal = failure(cause, fault).remedy(format_args!("{correction}.{loss} {offer}"));
+        with_alternative(&refusal.message)
     }
 
     fn difference(&self, Change { name, value: wanted, .. }: &Change) -> String {
@@ -88,12 +92,8 @@ impl Pair {
     }
 }
 
-fn find<'a>(configs: &'a [TopicConfig], name: &str) -> Option<&'a TopicConfig> {
-    configs.iter().find(|config| config.name == name)
-}
-
-fn value<'a>(configs: &'a [TopicConfig], name: &str) -> &'a str {
-    find(configs, name).and_then(|config| config.value.as_deref()).unwrap_or_default()
+fn has_policy(configs: &[TopicConfig], policy: &str) -> bool {
+    value(configs, "cleanup.policy").contains(policy)
 }
 
 #[cfg(test)]
@@ -131,6 +131,22 @@ mod tests {
         ] {
             assert_eq!(pair(name, original, copy).loses_records(name), loses, "{name}={copy}");
         }
+    }
+
+    #[test]
+    fn the_retention_of_a_compacted_original_is_no_cause_of_loss() {
+        let mut pair = pair("retention.ms", "9", "5");
+        assert_eq!(Vec::from_iter(pair.causes_of_loss()), ["retention.ms"]);
+        pair.original[1].value = Some("compact".to_owned());
+        assert_eq!(Vec::from_iter(pair.causes_of_loss()), ["cleanup.policy"]);
+    }
+
+    #[test]
+    fn another_refused_setting_does_not_lead_to_excluding_the_retention() {
+        let changes = [change("retention.ms", Some("9")), change("other", Some("1"))];
+        let invalid = ClientFault::refused(ErrorCode::InvalidConfig);
+        let refusal = pair("retention.ms", "9", "5").refusal(&changes, &invalid);
+        assert!(refusal.contains("append other to") && refusal.contains("removes records"), "{refusal}");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! - `selection`: which topics, settings and ACLs are copied
 //! - `plan`: the connector's periodic work; `topics`: its requests; `readiness`: which copies get records
 //! - `described_configs`: reads settings; `configs`: corrects those of copies; `differences`: which changes matter
+//! - `unlimited`: copies of originals with unknown settings; `exclusion`: advice on excluding settings
 //! - `task`: the worker's calls; `options`: a task's settings; `start`: its first offsets
 //! - `reading`: its records and losses; `batching`: where a batch ends; `copier`: the records and offsets of one partition
 //! - `deliveries`: the receipts of all partitions; `syncs`: which offset syncs of one are safe; `meter`: its metrics
@@ -15,6 +16,7 @@ pub mod copier;
 pub mod deliveries;
 mod described_configs;
 mod differences;
+mod exclusion;
 mod meter;
 mod options;
 mod outage;
@@ -26,5 +28,6 @@ mod start;
 pub mod syncs;
 mod task;
 mod topics;
+mod unlimited;
 
 pub use reading::MirrorSource;

@@ -34,6 +34,9 @@ struct Plan<'a> {
     waiting: Refusals,
     /// The topics that the tasks have; `None` at first.
     assigned: Option<PartitionCounts>,
+    /// The topics whose copies remove records that they keep.
+    losing: Vec<String>,
+    checks: Periodic,
 }
 
 /// # Errors
@@ -49,7 +52,6 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
     let mut refresh = Periodic::new(settings, &REFRESHES_TOPICS, &REFRESH_INTERVAL);
     let mut configs = Periodic::new(settings, &SYNCS_CONFIGS, &CONFIGS_INTERVAL);
     let mut acls = Periodic::new(settings, &SYNCS_ACLS, &ACLS_INTERVAL);
-    let mut checks = Periodic::every(CHECK_INTERVAL);
     let mut plan = Plan {
         topics: Topics::new(settings, configs.is_enabled(), warnings.clone())?,
         tasks,
@@ -58,13 +60,15 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
         readiness: Readiness::new(configs.is_enabled()),
         waiting: Refusals::new(),
         assigned: None,
+        losing: Vec::new(),
+        checks: Periodic::every(CHECK_INTERVAL),
     };
     // The first refresh includes this work, so it is next due after an interval.
-    for work in [&mut refresh, &mut configs, &mut checks] {
+    for work in [&mut refresh, &mut configs] {
         work.take_if_due();
     }
     plan.refresh().await?;
-    while wait_for_any(&[&refresh, &configs, &acls, &checks]).await {
+    while wait_for_any(&[&refresh, &configs, &acls, &plan.checks]).await {
         if refresh.take_if_due() {
             let result = plan.refresh().await;
             if result.is_err() {
@@ -72,8 +76,8 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
             }
             warn_of(result);
         }
-        if checks.take_if_due() {
-            warn_of(plan.prepare_copies().await);
+        if plan.checks.take_if_due() {
+            warn_of(plan.check().await);
         }
         if configs.take_if_due() {
             let result = plan.sync_configs().await;
@@ -92,11 +96,30 @@ pub async fn plan(settings: &Settings, tasks: &Tasks, warnings: &Warnings) -> Re
 impl Plan<'_> {
     async fn refresh(&mut self) -> Result<(), Failure> {
         self.readiness.originals = self.topics.originals().await?;
-        self.prepare_copies().await?;
-        if !self.topics.syncs_configs && !self.is_routed {
-            warn_of(self.topics.warn_of_losses(&self.readiness.with_copies()).await);
-        }
+        let prepared = self.prepare_copies().await;
+        // A check right now might ask a broker that does not know a new copy yet, and try to create it again.
+        self.checks.restart();
+        prepared?;
+        self.find_losses(self.readiness.ready().into_keys().collect()).await;
         Ok(())
+    }
+
+    async fn check(&mut self) -> Result<(), Failure> {
+        self.prepare_copies().await?;
+        // So the warning ends soon after a correction.
+        self.find_losses(self.losing.clone()).await;
+        Ok(())
+    }
+
+    /// Replaces the warning of losses with one for these topics.
+    async fn find_losses(&mut self, topics: Vec<String>) {
+        if self.is_routed {
+            return;
+        }
+        match self.topics.warn_of_losses(&topics).await {
+            Ok(losing) => self.losing = losing,
+            Err(failure) => warn_of(Err(failure)),
+        }
     }
 
     /// Creates the missing copies, and compares the settings of those that are new or have a warning.
@@ -121,6 +144,7 @@ impl Plan<'_> {
             self.readiness.apply(topic, comparison);
         }
         self.assign();
+        self.find_losses(self.readiness.ready().into_keys().collect()).await;
         Ok(())
     }
 

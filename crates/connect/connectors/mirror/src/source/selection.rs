@@ -1,5 +1,7 @@
 //! Decides which topics are copied, and with which settings and ACLs.
 
+use std::collections::BTreeSet;
+
 use klamm_client_core::admin::acls::{AclBinding, Operation as AclOperation, PatternType, Permission};
 use klamm_client_core::admin::configs::{Change, DescribeConfigsResourceResult, Operation};
 use klamm_connect_api::{Failure, Settings};
@@ -25,6 +27,15 @@ const BROKER_AGE_LIMIT: &str = "log.message.timestamp.before.max.ms";
 /// The beginning of the settings that only Klamm's topics have.
 pub const OWN_PREFIX: &str = "klamm.";
 
+/// The settings that decide how long a topic keeps its records.
+pub const KEEPING_CONFIGS: [&str; 3] = ["cleanup.policy", "retention.ms", "retention.bytes"];
+
+/// The beginnings of the settings of tiered storage.
+const TIERING_PREFIXES: [&str; 2] = ["remote.", "local.retention."];
+
+/// What Kafka's `LogConfig` and Klamm say before the name of a setting that they do not know.
+const UNKNOWN_NAME: &str = "Unknown topic config name: ";
+
 /// The filters of a source connector.
 pub struct Selection {
     pub policy: Policy,
@@ -36,6 +47,8 @@ pub struct Selection {
     copies_defaults: bool,
     /// False since the target cluster has shown that it does not know the settings with [`OWN_PREFIX`].
     copies_own_configs: bool,
+    /// The settings that the target cluster has refused as unknown. Copies do not get the source's defaults for them.
+    unknown_defaults: BTreeSet<String>,
 }
 
 impl Selection {
@@ -51,6 +64,7 @@ impl Selection {
             excluded_configs,
             copies_defaults: settings.is(&DEFAULTS_FROM, "source"),
             copies_own_configs: true,
+            unknown_defaults: BTreeSet::new(),
         })
     }
 
@@ -67,6 +81,14 @@ impl Selection {
     pub fn learns_from(&mut self, refusal: &str) -> bool {
         let is_unknown = refusal.contains(OWN_PREFIX) && refusal.to_ascii_lowercase().contains("unknown");
         is_unknown && std::mem::replace(&mut self.copies_own_configs, false)
+    }
+
+    /// As [`Selection::learns_from`], for a default of the source that the target's version lacks. Before a copy
+    /// exists, only a refusal shows that.
+    pub fn learns_unknown_default(&mut self, refusal: &str) -> bool {
+        let Some((_, rest)) = refusal.split_once(UNKNOWN_NAME) else { return false };
+        let name = rest.split([';', ',', ' ']).next().unwrap_or_default();
+        self.copies_defaults && self.unknown_defaults.insert(name.trim_end_matches('.').to_owned())
     }
 
     pub fn copies_own_configs(&self) -> bool {
@@ -92,8 +114,7 @@ impl Selection {
         for config in original {
             let is_local =
                 config.read_only || config.is_sensitive || config.config_source == STATIC_BROKER_CONFIG;
-            let is_unknown = !self.copies_own_configs && config.name.starts_with(OWN_PREFIX);
-            if is_local || is_unknown || self.excludes_config(&config.name)? {
+            if is_local || self.is_unknown_to_target(config, copy) || self.excludes_config(&config.name)? {
                 continue;
             }
             let wanted = self.value_for_copy(config);
@@ -104,12 +125,28 @@ impl Selection {
                 (Some(wanted), Some(current)) => is_same_value(wanted, current),
                 (wanted, current) => wanted.is_none() && current.is_none(),
             };
-            if !is_same {
-                let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
-                changes.push(Change { name: config.name.clone(), operation, value: wanted });
+            if is_same {
+                continue;
+            }
+            let operation = if wanted.is_some() { Operation::Set } else { Operation::Delete };
+            let change = Change { name: config.name.clone(), operation, value: wanted };
+            if !endangers_records(&change, original, copy) {
+                changes.push(change);
             }
         }
         Ok(changes)
+    }
+
+    /// Whether the target lacks this setting, and the copy can do without it.
+    fn is_unknown_to_target(&self, original: &TopicConfig, copy: &[TopicConfig]) -> bool {
+        let name = &original.name;
+        if !self.copies_own_configs && name.starts_with(OWN_PREFIX) {
+            return true;
+        }
+        if original.config_source != DEFAULT_CONFIG {
+            return false;
+        }
+        if copy.is_empty() { self.unknown_defaults.contains(name) } else { find(copy, name).is_none() }
     }
 
     /// `None` if the copy should have the default of the target cluster.
@@ -141,6 +178,32 @@ impl Selection {
         acl.pattern.name = self.policy.remote_topic(&acl.pattern.name);
         Ok(Some(acl))
     }
+}
+
+/// Whether a change would undo what a user has set on the copy to keep its records.
+fn endangers_records(change: &Change, original: &[TopicConfig], copy: &[TopicConfig]) -> bool {
+    let name = change.name.as_str();
+    let is_removal = change.value.is_none();
+    if KEEPING_CONFIGS.contains(&name) {
+        // The target's default may keep less than the source's.
+        return is_removal && is_same_value(value(original, name), value(copy, name));
+    }
+    // A broker ends tiering only if it may delete the remote segments.
+    let is_of_tiering = TIERING_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+    is_of_tiering && is_tiered(copy) && (is_removal || !is_tiered(original))
+}
+
+fn is_tiered(configs: &[TopicConfig]) -> bool {
+    is_same_value(value(configs, "remote.storage.enable"), "true")
+}
+
+pub fn find<'a>(configs: &'a [TopicConfig], name: &str) -> Option<&'a TopicConfig> {
+    configs.iter().find(|config| config.name == name)
+}
+
+/// The value of a setting; empty if it has none.
+pub fn value<'a>(configs: &'a [TopicConfig], name: &str) -> &'a str {
+    find(configs, name).and_then(|config| config.value.as_deref()).unwrap_or_default()
 }
 
 /// Whether two values differ at most in spaces, case, the order of a list, or the notation of a number.

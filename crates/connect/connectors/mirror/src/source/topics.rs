@@ -13,20 +13,14 @@ use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_connect_api::{Failure, Settings, Warnings};
 
 use super::described_configs::{configs, with_alternative};
+use super::exclusion::EXCLUDE_LIST;
 use super::readiness::{PartitionCounts, Refusals};
 use super::selection::Selection;
+use super::unlimited::{self, KEEP_ALL, UnlimitedCopies};
 use crate::clients::{self, Side};
 use crate::described::may_be_same;
 use crate::requests::{RESPONSE_PARTITIONS_MAX, failure, is_error, new_topic};
 use crate::settings::source::REPLICATION_FACTOR;
-
-const SETTINGS_REMEDY: &str = "let the target accept these settings; if the copy can do without one, append its name \
-                               to the value or default of config.properties.exclude. Without its cleanup.policy or \
-                               retention, a copy may remove records that its original keeps";
-
-/// The settings of a copy whose original's settings are not known. With them, it removes no record.
-const KEEP_ALL: [(&str, &str); 3] =
-    [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
 
 /// The copies after an attempt to create the missing ones. All names are those of originals.
 #[derive(Default)]
@@ -49,6 +43,7 @@ pub struct Topics {
     pub syncs_configs: bool,
     /// The topic id of each copy, by the name of its original.
     copy_ids: BTreeMap<String, Uuid>,
+    unlimited: UnlimitedCopies,
     pub(super) warnings: Warnings,
 }
 
@@ -63,6 +58,7 @@ impl Topics {
             replication_factor: settings.number(&REPLICATION_FACTOR),
             syncs_configs,
             copy_ids: BTreeMap::new(),
+            unlimited: UnlimitedCopies::default(),
             warnings,
         })
     }
@@ -90,6 +86,7 @@ impl Topics {
     /// # Errors
     /// A cluster has not answered.
     pub async fn create_copies(&mut self, originals: &PartitionCounts) -> Result<Copies, Failure> {
+        self.unlimited.review(&self.target, &self.warnings).await?;
         let names = Vec::from_iter(originals.keys().map(|topic| self.selection.policy.remote_topic(topic)));
         let existing = describe(&self.target, &names, Side::Target).await?;
         let mut copies = Copies::default();
@@ -102,7 +99,8 @@ impl Topics {
             copies.counts.insert(topic.clone(), copy.partitions.len() as i32);
         }
         copies.refusals = self.add_topics(originals, &mut copies).await?;
-        if copies.refusals.values().any(|refusal| self.learns_from(refusal)) {
+        // A refusal names only one unknown setting.
+        while copies.refusals.values().any(|refusal| self.learns_from(refusal)) {
             copies.refusals = self.add_topics(originals, &mut copies).await?;
         }
         copies.refusals.extend(self.add_partitions(originals, &mut copies.counts).await?);
@@ -110,7 +108,7 @@ impl Topics {
         Ok(copies)
     }
 
-    /// See [`Selection::learns_from`].
+    /// See [`Selection::learns_from`] and [`Selection::learns_unknown_default`].
     pub(super) fn learns_from(&mut self, refusal: &str) -> bool {
         let has_learnt = self.selection.learns_from(refusal);
         if has_learnt {
@@ -119,43 +117,37 @@ impl Topics {
                 "the target cluster does not know the settings klamm.* of some originals, so copies get only the others",
             );
         }
-        has_learnt
+        has_learnt || self.selection.learns_unknown_default(refusal)
     }
 
     /// Creates the topics that `copies` lacks, and adds them to it.
     async fn add_topics(
-        &self,
+        &mut self,
         originals: &PartitionCounts,
         copies: &mut Copies,
     ) -> Result<Refusals, Failure> {
         let missing = originals.keys().filter(|topic| !copies.counts.contains_key(*topic)).cloned().collect();
+        let described = configs(&self.source, missing, Side::Source).await?;
         let mut refusals = Refusals::new();
         let mut topics = Vec::new();
-        for (topic, original) in configs(&self.source, missing, Side::Source).await? {
-            let Some(&count) = originals.get(&topic) else { continue };
-            match original {
+        for (topic, original) in &described {
+            let Some(&count) = originals.get(topic) else { continue };
+            let values = match original {
                 Ok(original) => {
-                    let changes = self.selection.config_changes(&original, &[])?;
-                    let values =
-                        changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect();
-                    let name = self.selection.policy.remote_topic(&topic);
-                    topics.push(new_topic(&name, count, self.replication_factor, values));
+                    let changes = self.selection.config_changes(original, &[])?;
+                    changes.into_iter().filter_map(|change| Some((change.name, change.value?))).collect()
                 }
                 // The user manages the settings, so the connector needs no right to read them.
-                Err(reason) if !self.syncs_configs => {
-                    let name = self.selection.policy.remote_topic(&topic);
-                    let warning = format!(
-                        "{name} keeps all records without a limit, until you give it the cleanup.policy and retention of \
-                         its original: {reason}"
-                    );
-                    self.warnings.set(&format!("settings of the copy {name}"), warning);
-                    let values = KEEP_ALL.map(|(name, value)| (name.to_owned(), value.to_owned()));
-                    topics.push(new_topic(&name, count, self.replication_factor, values.into()));
+                Err(_) if !self.syncs_configs => {
+                    Vec::from(KEEP_ALL.map(|(name, value)| (name.to_owned(), value.to_owned())))
                 }
                 Err(reason) => {
-                    refusals.insert(topic, with_alternative(&reason));
+                    refusals.insert(topic.clone(), with_alternative(reason));
+                    continue;
                 }
-            }
+            };
+            let name = self.selection.policy.remote_topic(topic);
+            topics.push(new_topic(&name, count, self.replication_factor, values));
         }
         if topics.is_empty() {
             return Ok(refusals);
@@ -166,6 +158,7 @@ impl Topics {
             results.map_err(|fault| failure("cannot create topics in the target cluster", &fault))?;
         for (topic, &count) in originals {
             let name = self.selection.policy.remote_topic(topic);
+            let unreadable = described.get(topic).and_then(|original| original.as_ref().err());
             match results.get(&name) {
                 None => {}
                 Some(Ok(created)) => {
@@ -173,9 +166,13 @@ impl Topics {
                     copies.counts.insert(topic.clone(), count);
                     copies.ids.insert(topic.clone(), created.topic_id);
                     copies.created.insert(topic.clone());
+                    if let Some(reason) = unreadable {
+                        self.unlimited.add(name, reason, &self.warnings);
+                    }
                 }
                 Some(Err(fault)) => {
-                    refusals.insert(topic.clone(), refusal(&format!("create the topic {name}"), fault));
+                    let request = format!("create the topic {name}");
+                    refusals.insert(topic.clone(), refusal(&request, fault, unreadable.map(String::as_str)));
                 }
             }
         }
@@ -212,7 +209,11 @@ impl Topics {
                     copies.insert(topic.clone(), count);
                 }
                 Some(Err(fault)) => {
-                    refusals.insert(topic.clone(), refusal(&format!("add partitions to {name}"), fault));
+                    let unreadable = None;
+                    refusals.insert(
+                        topic.clone(),
+                        refusal(&format!("add partitions to {name}"), fault, unreadable),
+                    );
                 }
             }
         }
@@ -247,14 +248,21 @@ impl Topics {
     }
 }
 
-/// The cause and the remedy for a request about one copy.
-fn refusal(request: &str, fault: &ClientFault) -> String {
+/// The cause and the remedy for a request about one copy. If that has asked for [`KEEP_ALL`], `unreadable` says why.
+fn refusal(request: &str, fault: &ClientFault, unreadable: Option<&str>) -> String {
     let remedy = match fault.error_code() {
-        Some(ErrorCode::InvalidConfig | ErrorCode::PolicyViolation) => SETTINGS_REMEDY,
+        Some(ErrorCode::InvalidConfig | ErrorCode::PolicyViolation) => match unreadable {
+            Some(reason) => unlimited::remedy(reason),
+            None => format!(
+                "let the target accept these settings. If no copy needs one of them, append its name to \
+                 {EXCLUDE_LIST}. Without the cleanup.policy or retention of their originals, new copies may lose \
+                 records without a warning"
+            ),
+        },
         Some(ErrorCode::InvalidReplicationFactor) => {
-            "check replication.factor and the number of running brokers"
+            "check replication.factor and the number of running brokers".to_owned()
         }
-        _ => "check the connector's rights, or do that yourself",
+        _ => "check the connector's rights, or do that yourself".to_owned(),
     };
     failure(format_args!("cannot {request} in the target cluster"), fault).remedy(remedy).message
 }
@@ -283,4 +291,18 @@ async fn describe(
         }
     }
     Ok(topics)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn excluding_a_setting_is_no_remedy_for_a_copy_without_a_limit() {
+        let violation = ClientFault::refused(ErrorCode::PolicyViolation);
+        assert!(refusal("create it", &violation, None).contains("config.properties.exclude"));
+        let unlimited = refusal("create it", &violation, Some("cannot read them"));
+        assert!(unlimited.contains("create the copy yourself") && unlimited.ends_with("it cannot read them"));
+        assert!(!unlimited.contains("config.properties.exclude"));
+    }
 }

@@ -20,6 +20,20 @@ fn selection(pairs: &[(&str, &str)]) -> Selection {
     Selection::new(&settings(MirrorSource::SETTINGS, pairs)).expect("valid patterns")
 }
 
+fn config(name: &str, value: &str, config_source: i8) -> TopicConfig {
+    TopicConfig {
+        name: name.to_owned(),
+        value: Some(value.to_owned()),
+        config_source,
+        ..TopicConfig::default()
+    }
+}
+
+fn changes(selection: &Selection, original: &[TopicConfig], copy: &[TopicConfig]) -> Vec<String> {
+    let changes = selection.config_changes(original, copy).expect("simple patterns");
+    changes.iter().map(|change| format!("{:?} {}", change.operation, change.name)).collect()
+}
+
 fn copier() -> Copier {
     Copier::new(&selection(&[]).policy, &partition(), 0)
 }
@@ -200,12 +214,6 @@ fn a_stored_offset_reveals_a_new_topic_and_a_truncated_log() {
 
 #[test]
 fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
-    let config = |name: &str, value: &str, config_source| TopicConfig {
-        name: name.to_owned(),
-        value: Some(value.to_owned()),
-        config_source,
-        ..TopicConfig::default()
-    };
     let original = [
         config("own", "1", 1),
         config("equal", "1", 1),
@@ -216,20 +224,55 @@ fn a_copy_gets_the_settings_that_are_neither_excluded_nor_local() {
         config("min.insync.replicas", "2", 1),
         TopicConfig { is_sensitive: true, ..config("secret", "1", 1) },
     ];
-    let changes = |pairs: &[(&str, &str)], copy: &[TopicConfig]| -> Vec<String> {
-        let changes = selection(pairs).config_changes(&original, copy).expect("simple patterns");
-        changes.iter().map(|change| format!("{:?} {}", change.operation, change.name)).collect()
-    };
+    let changes = |pairs: &[(&str, &str)], copy: &[TopicConfig]| changes(&selection(pairs), &original, copy);
     assert_eq!(changes(&[], &[]), ["Set own", "Set equal", "Set of.cluster"]);
     let copy = [
         config("own", "2", 1),
         config("equal", "1", 1),
         config("of.cluster", "1", 5),
+        config("default", "2", 5),
         config("removed", "2", 1),
     ];
     assert_eq!(changes(&[], &copy), ["Set own", "Set of.cluster", "Delete removed"]);
     let pairs = [("use.defaults.from", "source"), ("config.properties.exclude", "o.*, min.*")];
     assert_eq!(changes(&pairs, &copy), ["Set default", "Set removed"]);
+}
+
+#[test]
+fn a_copy_keeps_an_own_retention_that_equals_the_default_of_its_original() {
+    let original = [config("retention.ms", "30", 5), config("segment.ms", "30", 5)];
+    let copy = |value| [config("retention.ms", value, 1), config("segment.ms", value, 1)];
+    assert_eq!(changes(&selection(&[]), &original, &copy("30")), ["Delete segment.ms"]);
+    assert_eq!(changes(&selection(&[]), &original, &copy("7")), ["Delete retention.ms", "Delete segment.ms"]);
+}
+
+#[test]
+fn a_tiered_copy_stays_tiered() {
+    let topic = |is_tiered, local_ms, origin| {
+        [config("remote.storage.enable", is_tiered, origin), config("local.retention.ms", local_ms, origin)]
+    };
+    let tiered_copy = topic("true", "5", 1);
+    for defaults in ["target", "source"] {
+        let selection = selection(&[("use.defaults.from", defaults)]);
+        for origin in [1, 5] {
+            assert_eq!(changes(&selection, &topic("false", "-2", origin), &tiered_copy), [""; 0]);
+        }
+        assert_eq!(changes(&selection, &topic("true", "9", 1), &tiered_copy), ["Set local.retention.ms"]);
+    }
+    assert_eq!(changes(&selection(&[]), &topic("false", "-2", 5), &topic("false", "5", 1)).len(), 2);
+}
+
+#[test]
+fn a_default_that_the_target_does_not_know_is_left_out() {
+    let original = [config("known", "1", 5), config("old.default", "1", 5), config("old.own", "1", 1)];
+    let mut selection = selection(&[("use.defaults.from", "source")]);
+    let expected = ["Set known", "Set old.own"];
+    assert_eq!(changes(&selection, &original, &[config("known", "2", 5)]), expected);
+    assert_eq!(changes(&selection, &original, &[]).len(), 3);
+    let learnt = ["old.default", "old.default", "old.own"]
+        .map(|name| selection.learns_unknown_default(&format!("Unknown topic config name: {name}; remedy")));
+    assert_eq!(learnt, [true, false, true]);
+    assert_eq!(changes(&selection, &original, &[]), expected);
 }
 
 #[test]
