@@ -20,6 +20,8 @@ const IDENTITY_LOCK_MS: u32 = 100;
 const PUBLICATION_LOCK_MS: u32 = 2000;
 /// Pause before the second attempt at a start. The worker makes all further ones by restarting the task.
 const LOCK_PAUSE: Duration = Duration::from_secs(1);
+/// The SQLSTATEs of a table and of a schema that do not exist.
+const UNKNOWN_TABLE: [&str; 2] = ["42P01", "3F000"];
 /// Maximum number of characters of a statement in a failure.
 const QUOTED_MAX: usize = 200;
 /// A new owner for the tables would be no remedy: the application could no longer alter them.
@@ -123,7 +125,12 @@ async fn execute(connection: &mut Connection, sql: &str, lock_ms: u32) -> Result
     let limited = format!("SET LOCAL lock_timeout = {lock_ms}; SET LOCAL synchronous_commit = local; {sql}");
     let Err(error) = connection.query(&limited).await else { return Ok(()) };
     let lacks_right = error.code() == Some(INSUFFICIENT_PRIVILEGE);
+    let is_outdated = error.code().is_some_and(|code| UNKNOWN_TABLE.contains(&code));
     let omission = if sql.chars().count() > QUOTED_MAX { " ..." } else { "" };
     let failure = Failure::from(error).context(format!("{sql:.QUOTED_MAX$}{omission}"));
+    // The table has been dropped or renamed since the survey. The next attempt plans other statements.
+    if is_outdated {
+        return Err(Failure::transient(failure.message));
+    }
     Err(if lacks_right { failure.remedy(RIGHTS) } else { failure })
 }

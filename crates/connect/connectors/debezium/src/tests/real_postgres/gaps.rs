@@ -3,7 +3,9 @@
 use klamm_connect_api::{Connector, Failure, FailureKind, Fields};
 
 use crate::PostgresSource;
+use crate::database::publication;
 use crate::offset::lsn_text;
+use crate::tables::publishing::Step;
 use crate::tests::server::{Database, ITEMS, Task, context, offset, operations, run, settings};
 
 const NO_DATA: (&str, &str) = ("snapshot.mode", "no_data");
@@ -67,6 +69,20 @@ fn a_publication_that_hides_wanted_changes_is_refused() {
         .await;
         database.open(&root, None).await.expect("a task");
         database.drop_slots().await;
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_table_that_is_dropped_before_it_is_published_is_a_transient_failure() {
+    run(async {
+        let mut database = Database::create("vanished", "").await;
+        for table in ["public.gone", "gone.items"] {
+            let sql = format!("CREATE PUBLICATION planned FOR TABLE {table}");
+            let step = Step { publication: Some(sql), ..Step::default() };
+            let failure = publication::run(&mut database.connection, &step).await.expect_err(table);
+            assert_eq!(failure.kind, FailureKind::Transient, "{failure}");
+        }
     });
 }
 
