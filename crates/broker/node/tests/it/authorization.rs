@@ -430,8 +430,11 @@ fn share_groups(node: &mut Guarded) {
     assert_eq!(node.ask(2, &fetch, &[(Read, Group)]).error_code, GROUP);
     assert_eq!(node.ask(2, &fetch, &[(Read, Topic)]).responses[0].partitions[0].error_code, TOPIC);
     let batch = share_acknowledge::AcknowledgementBatch { acknowledge_types: vec![1], ..Default::default() };
-    let partition =
-        share_acknowledge::AcknowledgePartition { partition_index: 0, acknowledgement_batches: vec![batch] };
+    let partition = share_acknowledge::AcknowledgePartition {
+        partition_index: 0,
+        acknowledgement_batches: vec![batch],
+        ..Default::default()
+    };
     let topics = vec![share_acknowledge::AcknowledgeTopic { topic_id, partitions: vec![partition] }];
     let (member_id, share_session_epoch) = (Some(name()), 1);
     let acknowledge = ShareAcknowledgeRequest {
@@ -448,7 +451,7 @@ fn share_groups(node: &mut Guarded) {
         group_id: group_id(),
         topics: None,
     }];
-    let offsets = DescribeShareGroupOffsetsRequest { groups, klamm_counts: 0 };
+    let offsets = DescribeShareGroupOffsetsRequest { groups, ..Default::default() };
     assert_eq!(node.ask(1, &offsets, &[(Describe, Group)]).groups[0].error_code, GROUP);
     assert_eq!(node.ask(1, &offsets, &[]).groups[0].topics.len(), 1);
     assert_eq!(node.ask(1, &offsets, &[(Describe, Topic)]).groups[0].topics.len(), 0);

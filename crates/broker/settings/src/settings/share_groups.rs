@@ -26,6 +26,7 @@ pub struct ShareSettings {
     pub coordinator: ShareCoordinatorSettings,
     pub creates_dead_letter_topics: bool,
     pub dead_letter_topic_prefix: Arc<str>,
+    assigns_all: bool,
     session_timeout_ms: BoundedSetting,
     heartbeat_interval_ms: BoundedSetting,
     assignment_interval_ms: BoundedSetting,
@@ -51,6 +52,8 @@ pub struct ShareCoordinatorSettings {
 /// The settings that apply to one share group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareGroupConfig {
+    /// Whether every member gets all partitions of its topics. Otherwise they are divided as in Kafka.
+    pub assigns_all: bool,
     pub session_timeout_ms: i32,
     pub heartbeat_interval_ms: i32,
     pub assignment_interval_ms: i32,
@@ -63,7 +66,7 @@ pub struct ShareGroupConfig {
     pub reads_committed: bool,
     pub offset_reset: OffsetReset,
     pub dead_letter_topic: Option<String>,
-    /// Whether dead letters have the key and the value of their record.
+    /// Whether dead letters have the key, the value and the headers of their record.
     pub copies_dead_records: bool,
     /// `None` if the group uses none of these extensions.
     pub queue: Option<QueueConfig>,
@@ -91,6 +94,15 @@ pub struct QueueConfig {
     pub is_ordered: bool,
     /// Maximum number of unfinished records in the index of a partition.
     pub lookahead_records: i64,
+    /// The time of locks that do not end with their connection; 0 if the group has none.
+    pub lasting_lock_ms: i32,
+}
+
+/// The defaults of the table, with which no record waits.
+impl Default for QueueConfig {
+    fn default() -> QueueConfig {
+        QueueConfig::read(Own(&Properties::new()))
+    }
 }
 
 /// The defaults of the table.
@@ -131,6 +143,7 @@ impl ShareSettings {
             },
             creates_dead_letter_topics: values.boolean("errors.deadletterqueue.auto.create.topics.enable"),
             dead_letter_topic_prefix: prefix.unwrap_or_default().into(),
+            assigns_all: values.text("klamm.group.share.assignment") == Some("all"),
             session_timeout_ms: bounded("session.timeout.ms"),
             heartbeat_interval_ms: bounded("heartbeat.interval.ms"),
             assignment_interval_ms: bounded("assignment.interval.ms"),
@@ -152,11 +165,17 @@ impl ShareSettings {
         };
         let dead_letter_topic = own.text("errors.deadletterqueue.topic.name").filter(|name| !name.is_empty());
         let delivery_limit = bounded(self.delivery_limit, "share.delivery.count.limit");
+        let queue = QueueConfig::of_group(own.0);
+        let lock_duration_ms = match queue {
+            Some(queue) if queue.lasting_lock_ms > 0 => queue.lasting_lock_ms,
+            _ => bounded(self.lock_duration_ms, "share.record.lock.duration.ms"),
+        };
         ShareGroupConfig {
+            assigns_all: self.assigns_all,
             session_timeout_ms: bounded(self.session_timeout_ms, "share.session.timeout.ms"),
             heartbeat_interval_ms: bounded(self.heartbeat_interval_ms, "share.heartbeat.interval.ms"),
             assignment_interval_ms: bounded(self.assignment_interval_ms, "share.assignment.interval.ms"),
-            lock_duration_ms: bounded(self.lock_duration_ms, "share.record.lock.duration.ms"),
+            lock_duration_ms,
             delivery_limit: i16::try_from(delivery_limit).unwrap_or(i16::MAX),
             locks_max: bounded(self.locks_max, "share.partition.max.record.locks").into(),
             allows_renewal: own.flag("share.renew.acknowledge.enable", true),
@@ -164,7 +183,7 @@ impl ShareSettings {
             offset_reset,
             dead_letter_topic: dead_letter_topic.map(str::to_owned),
             copies_dead_records: own.flag("errors.deadletterqueue.copy.record.enable", false),
-            queue: QueueConfig::of_group(own.0),
+            queue,
         }
     }
 }
@@ -172,21 +191,29 @@ impl ShareSettings {
 impl QueueConfig {
     /// `None` if the configs of a group switch no extension on.
     pub fn of_group(own: &Properties) -> Option<QueueConfig> {
-        let own = Own(own);
-        let number = |name| own.number(name).unwrap_or(0);
-        let has_schedule = own.flag("klamm.share.schedule.enable", false);
-        let delay_ms = number("klamm.share.delay.ms");
-        let backoff_ms = number("klamm.share.retry.backoff.ms");
-        let is_ordered = own.text("klamm.share.order") == Some("key");
-        (has_schedule || is_ordered || delay_ms > 0 || backoff_ms > 0).then(|| QueueConfig {
-            has_schedule,
-            delay_ms,
+        let queue = QueueConfig::read(Own(own));
+        let has_times = queue.has_schedule || queue.delay_ms > 0 || queue.backoff_ms > 0;
+        (has_times || queue.is_ordered || queue.lasting_lock_ms > 0).then_some(queue)
+    }
+
+    fn read(own: Own<'_>) -> QueueConfig {
+        QueueConfig {
+            has_schedule: own.flag("klamm.share.schedule.enable", false),
+            delay_ms: own.number("klamm.share.delay.ms").unwrap_or(0),
             delay_max_ms: own.number("klamm.share.delay.max.ms").unwrap_or(DELAY_MAX_MS),
-            backoff_ms,
+            backoff_ms: own.number("klamm.share.retry.backoff.ms").unwrap_or(0),
             backoff_max_ms: own.number("klamm.share.retry.backoff.max.ms").unwrap_or(BACKOFF_MAX_MS),
-            is_ordered,
+            is_ordered: own.text("klamm.share.order") == Some("key"),
             lookahead_records: own.number("klamm.share.lookahead.records").unwrap_or(LOOKAHEAD_RECORDS),
-        })
+            lasting_lock_ms: own.number("klamm.share.lock.duration.ms").unwrap_or(0),
+        }
+    }
+}
+
+impl ShareGroupConfig {
+    /// Whether locks remain when the connection of their member is closed.
+    pub fn has_lasting_locks(&self) -> bool {
+        self.queue.is_some_and(|queue| queue.lasting_lock_ms > 0)
     }
 }
 

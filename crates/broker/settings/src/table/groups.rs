@@ -80,7 +80,7 @@ pub(super) const ROWS: &[Definition] = &[
         .works("Minimum time between two assignments of a share group."),
     list("group.share.assignors", "simple")
         .some_of(&[])
-        .partly("`simple` is always used", "Partition assignor for share groups; exactly one."),
+        .partly("klamm.group.share.assignment decides instead", "Partition assignor for share groups; exactly one."),
     int("group.share.delivery.count.limit", 5).between(2, 10).works(
         "Maximum number of delivery attempts for a record of a share group; then it is undeliverable.",
     ),
@@ -190,6 +190,9 @@ pub(super) const ROWS: &[Definition] = &[
     ),
     int("klamm.group.consumer.rebalance.heartbeat.interval.ms", 100).at_least(1).works(
         "Minimum heartbeat interval after a new assignment of a consumer group; it grows to the usual one.",
+    ),
+    string("klamm.group.share.assignment", "all").one_of(&["all", "divided"]).works(
+        "With `all`, each member of a share group reads all partitions; with `divided`, only some, as in Kafka.",
     ),
     int("klamm.group.share.rebalance.heartbeat.interval.ms", 100)
         .at_least(1)

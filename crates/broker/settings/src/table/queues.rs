@@ -1,18 +1,21 @@
 //! Group properties that only Klamm has: delays, back-off and order in share groups.
 
-use klamm_config::definition::{Definition, boolean, long, string};
+use klamm_config::definition::{Definition, boolean, int, long, string};
 
 /// The default of `klamm.share.retry.backoff.max.ms`.
 pub const BACKOFF_MAX_MS: i64 = 900_000;
-/// The default of `klamm.share.delay.max.ms`.
-pub const DELAY_MAX_MS: i64 = 604_800_000;
-pub(crate) const LOOKAHEAD_RECORDS: i64 = 1_000_000;
+/// The default of `klamm.share.delay.max.ms`: ten years.
+pub const DELAY_MAX_MS: i64 = 315_576_000_000;
+pub(crate) const LOOKAHEAD_RECORDS: i64 = 1_000_000_000;
 
 pub(super) const ROWS: &[Definition] = &[
     long("klamm.share.delay.max.ms", DELAY_MAX_MS)
         .at_least(0)
-        .works("Maximum time from the timestamp of a record until it is due; later times are reduced to it."),
+        .works("Maximum time until a record is due; a record with a later time becomes a dead letter."),
     long("klamm.share.delay.ms", 0).at_least(0).works("Delay of every record, from its timestamp."),
+    int("klamm.share.lock.duration.ms", 0).between(0, 604_800_000).works(
+        "Unless it is 0, the time of locks instead of share.record.lock.duration.ms; they then outlast connections.",
+    ),
     long("klamm.share.lookahead.records", LOOKAHEAD_RECORDS)
         .at_least(1)
         .works("Maximum number of unfinished records of a partition that its leader reads ahead."),

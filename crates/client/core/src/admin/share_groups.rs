@@ -53,6 +53,7 @@ pub fn offsets_request(group_ids: &[&str], with_counts: bool) -> DescribeShareGr
     DescribeShareGroupOffsetsRequest {
         groups: group_ids.iter().map(group).collect(),
         klamm_counts: with_counts.into(),
+        klamm_query: Vec::new(),
     }
 }
 

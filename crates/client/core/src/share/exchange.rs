@@ -94,6 +94,7 @@ impl RequestBuilder<'_> {
                 .map(|(topic_id, partitions)| FetchTopic { topic_id, partitions })
                 .collect(),
             forgotten_topics_data: forgotten_topics,
+            klamm_lease: Vec::new(),
         })
     }
 
@@ -107,8 +108,11 @@ impl RequestBuilder<'_> {
         let mut topics = Vec::<share_acknowledge::AcknowledgeTopic>::new();
         for (&(topic_id, partition_index), acknowledged) in self.acknowledged {
             let acknowledgement_batches = acknowledged.ranges.iter().map(batch).collect();
-            let partition =
-                share_acknowledge::AcknowledgePartition { partition_index, acknowledgement_batches };
+            let partition = share_acknowledge::AcknowledgePartition {
+                partition_index,
+                acknowledgement_batches,
+                ..Default::default()
+            };
             match topics.last_mut().filter(|last| last.topic_id == topic_id) {
                 Some(last) => last.partitions.push(partition),
                 None => {

@@ -3,14 +3,19 @@
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
+use super::jobs::{Job, JobQuery};
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 90, versions = "0-1", flexible = "0+", listeners = "broker")]
 pub struct DescribeShareGroupOffsetsRequest {
     pub groups: Vec<DescribeShareGroupOffsetsRequestGroup>,
     /// Asks Klamm's brokers for the counts of partitions; Kafka's skip the field. 1: the broker asks the leaders of the partitions. 2: it
-    /// only returns the counts of the partitions that it leads.
+    /// only returns the counts of the partitions that it leads. 3: it loads these partitions, or compares them with their state.
     #[kafka(tag = 19276, tagged = "0+")]
     pub klamm_counts: i8,
+    /// At most one entry. With the counts, the leaders then list jobs.
+    #[kafka(tag = 19277, tagged = "0+")]
+    pub klamm_query: Vec<JobQuery>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -64,17 +69,17 @@ pub struct DescribeShareGroupOffsetsResponsePartition {
     pub klamm_counts: Vec<ShareRecordCounts>,
 }
 
-/// Records of a share partition as its leader knows them. Totals begin when the leader loads the share partition.
+/// Records of a share partition as its leader knows them. Totals begin when the group begins or is reset.
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct ShareRecordCounts {
-    /// Records that were read ahead and are not locked: they wait for their time, their key or a consumer.
+    /// Unfinished records that are neither locked nor dead: they wait for their time, their key or a consumer.
     pub waiting: i64,
     pub locked: i64,
     /// Total of the records that were rejected or have reached the delivery limit.
     pub dead: i64,
     /// Total of the waiting records that retention or compaction has removed.
     pub expired: i64,
-    /// Total of the records with an invalid header `klamm.deliver.at`.
+    /// Records with an invalid header `klamm.deliver.at` that this leader has read.
     pub invalid_headers: i64,
     /// The limit that keeps later records from being delivered; empty if there is none.
     pub blocked_by: String,
@@ -83,4 +88,29 @@ pub struct ShareRecordCounts {
     pub blocked_offset: i64,
     /// The epoch of the state that the leader has counted. A reset begins a new one.
     pub state_epoch: i32,
+    /// Tagged, because earlier versions do not know it. They send no entry.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub backlog: Vec<ShareBacklog>,
+    /// The response to `klamm_query`.
+    #[kafka(tag = 19277, tagged = "0+")]
+    pub jobs: Vec<Job>,
+}
+
+/// What the waiting records of a share partition wait for. The rest of them waits for a key, or is not read yet.
+#[derive(Clone, Debug, PartialEq, Message)]
+pub struct ShareBacklog {
+    /// Records that wait only for a consumer.
+    pub due: i64,
+    /// The time for which the oldest of them has been due.
+    pub oldest_due_age_ms: i64,
+    /// Records that wait for their time, or for the end of a back-off.
+    pub scheduled: i64,
+    /// Records without a valid time, in a group without a dead-letter topic.
+    pub held: i64,
+    /// Offsets that the leader has yet to read, as after its start.
+    pub unread: i64,
+    /// Dead records whose letters are not written yet. They do not count as waiting.
+    pub pending_dead: i64,
+    /// Records that this leader has read whose time is after the retention or `klamm.share.delay.max.ms`.
+    pub late_schedules: i64,
 }

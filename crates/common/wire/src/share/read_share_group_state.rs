@@ -3,6 +3,8 @@
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
+use super::state_extension::StateExtension;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 84, versions = "0", flexible = "0+", listeners = "broker")]
 pub struct ReadShareGroupStateRequest {
@@ -20,6 +22,9 @@ pub struct ReadStateData {
 pub struct PartitionData {
     pub partition: i32,
     pub leader_epoch: i32,
+    /// Asks for a [`StateExtension`] in the response.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extended: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -43,6 +48,8 @@ pub struct PartitionResult {
     pub state_epoch: i32,
     pub start_offset: i64,
     pub state_batches: Vec<StateBatch>,
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extension: StateExtension,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

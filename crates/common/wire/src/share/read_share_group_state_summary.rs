@@ -3,6 +3,8 @@
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
+use super::state_extension::StateExtension;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 87, versions = "0-1", flexible = "0+", listeners = "broker")]
 pub struct ReadShareGroupStateSummaryRequest {
@@ -20,6 +22,9 @@ pub struct ReadStateSummaryData {
 pub struct PartitionData {
     pub partition: i32,
     pub leader_epoch: i32,
+    /// Asks for a [`StateExtension`] in the response.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extended: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -45,4 +50,6 @@ pub struct PartitionResult {
     pub start_offset: i64,
     #[kafka(versions = "1+", default = -1, ignorable)]
     pub delivery_complete_count: i32,
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extension: StateExtension,
 }

@@ -3,6 +3,8 @@
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
+use super::jobs::JobAction;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 79, versions = "1-2", flexible = "0+", listeners = "broker")]
 pub struct ShareAcknowledgeRequest {
@@ -29,6 +31,9 @@ pub struct AcknowledgePartition {
     #[kafka(key)]
     pub partition_index: i32,
     pub acknowledgement_batches: Vec<AcknowledgementBatch>,
+    /// A request with actions needs no session, and must not have acknowledgements.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_actions: Vec<JobAction>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -66,6 +71,9 @@ pub struct PartitionData {
     #[kafka(nullable = "0+", default = null)]
     pub error_message: Option<String>,
     pub current_leader: LeaderIdAndEpoch,
+    /// An [`outcome`](super::jobs::outcome) for each action, unless the partition has an error.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_outcomes: Vec<i8>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

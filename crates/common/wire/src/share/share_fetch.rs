@@ -5,6 +5,8 @@ use klamm_base::Uuid;
 use klamm_base::codec::Records;
 use klamm_wire_derive::Message;
 
+use super::jobs::Lease;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 78, versions = "1-2", flexible = "0+", listeners = "broker")]
 pub struct ShareFetchRequest {
@@ -28,6 +30,9 @@ pub struct ShareFetchRequest {
     pub is_renew_ack: bool,
     pub topics: Vec<FetchTopic>,
     pub forgotten_topics_data: Vec<ForgottenTopic>,
+    /// At most one entry.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_lease: Vec<Lease>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -71,6 +76,9 @@ pub struct ShareFetchResponse {
     pub acquisition_lock_timeout_ms: i32,
     pub responses: Vec<ShareFetchableTopicResponse>,
     pub node_endpoints: Vec<NodeEndpoint>,
+    /// The result of a fetch whose [`Lease`] only waits.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_has_records: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]

@@ -3,6 +3,8 @@
 use klamm_base::Uuid;
 use klamm_wire_derive::Message;
 
+use super::state_extension::StateExtension;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[kafka(request = 85, versions = "0-1", flexible = "0+", listeners = "broker")]
 pub struct WriteShareGroupStateRequest {
@@ -25,6 +27,8 @@ pub struct PartitionData {
     #[kafka(versions = "1+", default = -1, ignorable)]
     pub delivery_complete_count: i32,
     pub state_batches: Vec<StateBatch>,
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extension: StateExtension,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -53,4 +57,7 @@ pub struct PartitionResult {
     pub error_code: i16,
     #[kafka(nullable = "0+", default = null)]
     pub error_message: Option<String>,
+    /// Only if the request has one.
+    #[kafka(tag = 19276, tagged = "0+")]
+    pub klamm_extension: StateExtension,
 }

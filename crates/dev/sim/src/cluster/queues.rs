@@ -266,7 +266,12 @@ impl Run {
             it.groups[0].topics.first().is_some_and(|it| it.partitions[0].error_code == 0)
         };
         self.cluster
-            .call_until(GROUPS, 1, DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1 }, is_good)
+            .call_until(
+                GROUPS,
+                1,
+                DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1, ..Default::default() },
+                is_good,
+            )
             .groups[0]
             .topics[0]
             .partitions[0]

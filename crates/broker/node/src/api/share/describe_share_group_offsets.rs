@@ -271,7 +271,11 @@ impl Describing<'_> {
         let mut calls = Vec::new();
         for (peer, topics) in elsewhere {
             let groups = vec![RequestGroup { group_id: self.group_id.to_string(), topics: Some(topics) }];
-            let request = DescribeShareGroupOffsetsRequest { groups, klamm_counts: ONLY_OWN_COUNTS };
+            let request = DescribeShareGroupOffsetsRequest {
+                groups,
+                klamm_counts: ONLY_OWN_COUNTS,
+                ..Default::default()
+            };
             calls.push(common.host.peers.call(peer, Channel::Metrics, COUNTS_TIMEOUT_MS, request));
         }
         let mut found = BTreeMap::new();
@@ -315,5 +319,6 @@ fn counts_of(metrics: ShareMetrics) -> ShareRecordCounts {
         blocked_by: blocked.map_or("", |(limit, _)| limit.name()).to_owned(),
         blocked_offset: blocked.map_or(-1, |(_, offset)| offset),
         state_epoch,
+        ..Default::default()
     }
 }

@@ -77,6 +77,7 @@ async fn acknowledge(
             error_code: outcome.error.code(),
             error_message: outcome.message,
             current_leader: LeaderIdAndEpoch { leader_id, leader_epoch },
+            klamm_outcomes: Vec::new(),
         };
         match responses.last_mut().filter(|topic| topic.topic_id == id.topic_id) {
             Some(topic) => topic.partitions.push(data),

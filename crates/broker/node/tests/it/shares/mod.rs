@@ -168,6 +168,7 @@ impl Shares {
         let partitions = vec![AcknowledgePartition {
             partition_index: 0,
             acknowledgement_batches: batches.iter().map(batch).collect(),
+            ..Default::default()
         }];
         let request = ShareAcknowledgeRequest {
             group_id: Some("g".to_owned()),
@@ -198,7 +199,8 @@ impl Shares {
     /// `None` if the group has no state.
     pub fn offsets(&mut self) -> Option<DescribeShareGroupOffsetsResponsePartition> {
         let groups = vec![DescribeShareGroupOffsetsRequestGroup { group_id: "g".to_owned(), topics: None }];
-        let mut response = self.call(1, &DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1 });
+        let mut response =
+            self.call(1, &DescribeShareGroupOffsetsRequest { groups, klamm_counts: 1, ..Default::default() });
         response.groups.pop()?.topics.pop()?.partitions.pop()
     }
 
