@@ -4,6 +4,7 @@
 //! * [`server`] – connections, TLS, timeouts, keep-alive; [`options`] – its limits
 //! * [`head`] – method, target and header fields of a request
 //! * [`message`] – requests and responses; `status` – their codes
+//! * `departure` – tells a handler that its client has left
 //! * `host`, `origin` – protect listeners from the pages of other sites
 //! * `json_size` – bounds the memory that a parsed body needs
 //! * `lazy_listener` – waits for the first connection
@@ -12,6 +13,7 @@
 //! Not supported by the server: HTTP/2, compression.
 
 pub mod client;
+mod departure;
 mod duplex;
 mod fields;
 pub mod head;
@@ -24,6 +26,7 @@ mod origin;
 pub mod server;
 mod status;
 
+pub use departure::{Departure, DepartureWatch};
 pub use duplex::Duplex;
 pub use fields::is_field_name;
 pub use head::{Head, Method};

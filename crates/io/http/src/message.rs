@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use bytes::Bytes;
 use tokio::sync::mpsc;
 
+use crate::departure::Departure;
 use crate::head::Head;
 pub use crate::status::Status;
 
@@ -14,6 +15,7 @@ pub struct Request {
     pub head: Head,
     pub body: Bytes,
     pub peer: Peer,
+    pub departure: Departure,
 }
 
 /// The client of a connection.
@@ -30,7 +32,7 @@ impl Request {
     pub fn new(head: Head, body: impl Into<Bytes>) -> Request {
         let peer =
             Peer { address: (Ipv4Addr::LOCALHOST, 0).into(), is_encrypted: false, certificate_name: None };
-        Request { head, body: body.into(), peer }
+        Request { head, body: body.into(), peer, departure: Departure::default() }
     }
 }
 

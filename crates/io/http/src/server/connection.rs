@@ -22,6 +22,7 @@ use super::progress::{Phase, Progress};
 use super::response::{self, ResponseBody};
 use super::socket::Socket;
 use super::{Server, request};
+use crate::departure::Departure;
 use crate::duplex::Duplex;
 use crate::head::Method;
 use crate::message::{Peer, Reply, Request, Status};
@@ -57,11 +58,12 @@ pub async fn run(
     let share = server.memory.share();
     let first_line = RefCell::default();
     let mut socket = Socket { stream: &stream, first_line: &first_line, progress, share: &share };
+    let departure = Departure::default();
     progress.begin(Phase::Head);
     let end = {
         let service = service_fn(async |request: hyper::Request<Incoming>| {
             let version = request.version();
-            let mut response = respond(server, request, peer, progress, &share).await;
+            let mut response = respond(server, request, peer, &departure, progress, &share).await;
             // With this, hyper ends a connection of HTTP/1.0 after its first response.
             *response.version_mut() = version;
             Ok::<_, Infallible>(response)
@@ -72,7 +74,7 @@ pub async fn run(
             Poll::Ready(Ok(())) => Poll::Ready(End::Orderly),
             Poll::Ready(Err(error)) if error.is_parse() => Poll::Ready(End::Orderly),
             Poll::Ready(Err(error)) => Poll::Ready(End::Failed(io::Error::other(error))),
-            Poll::Pending => poll_interruption(socket, options, timer.as_mut(), cx),
+            Poll::Pending => poll_interruption(socket, &departure, options, timer.as_mut(), cx),
         })
         .await
     };
@@ -102,13 +104,18 @@ fn builder(options: &Options) -> http1::Builder {
     builder
 }
 
-/// Ready when the present phase has lasted too long, or the client of a streamed response has left.
+/// Ready when the present phase has lasted too long, or the client of a streamed response has left. A handler
+/// only learns that its client has left.
 fn poll_interruption(
     socket: Socket<'_, '_>,
+    departure: &Departure,
     options: &Options,
     mut timer: Pin<&mut Sleep>,
     cx: &mut Context<'_>,
 ) -> Poll<End> {
+    if departure.is_awaited() && socket.poll_left(cx).is_ready() {
+        departure.announce();
+    }
     // hyper does not read during a response, and a quiet stream has no write that could fail.
     if socket.progress.phase() == Phase::AwaitingPart && socket.poll_closed(cx).is_ready() {
         return Poll::Ready(End::Failed(io::ErrorKind::ConnectionAborted.into()));
@@ -130,6 +137,7 @@ async fn respond(
     server: &Server,
     received: hyper::Request<Incoming>,
     peer: &Peer,
+    departure: &Departure,
     progress: &Rc<Progress>,
     share: &Share<'_>,
 ) -> hyper::Response<ResponseBody> {
@@ -144,7 +152,8 @@ async fn respond(
     // Other connections get their turn between the requests that a client has sent in one piece.
     yield_now().await;
     let method = head.method;
-    let mut response = match server.handler.handle(Request { head, body, peer: peer.clone() }).await {
+    let request = Request { head, body, peer: peer.clone(), departure: departure.clone() };
+    let mut response = match server.handler.handle(request).await {
         Reply::Whole(response) => response,
         Reply::Streamed(response, parts) => {
             return response::closing(response::streamed(response, parts, progress));

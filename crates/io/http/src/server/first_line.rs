@@ -13,11 +13,20 @@ const REFUSED: &[u8] = b"<>\"`";
 #[derive(Default)]
 pub struct FirstLine {
     has_ended: bool,
-    /// Received bytes for which the reader's buffer had no room after the encoding.
+    /// Received bytes for which the reader's buffer had no room after the encoding, or that were put back.
     pending: VecDeque<u8>,
 }
 
 impl FirstLine {
+    pub fn has_pending(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
+    /// Keeps bytes of a later request for the next read.
+    pub fn put_back(&mut self, bytes: &[u8]) {
+        self.pending.extend(bytes);
+    }
+
     /// Moves pending bytes into the buffer. Returns whether there were any.
     pub fn take_pending(&mut self, buffer: &mut ReadBuf<'_>) -> bool {
         let has_pending = !self.pending.is_empty();

@@ -23,6 +23,22 @@ pub struct Socket<'a, 'stream> {
 }
 
 impl Socket<'_, '_> {
+    /// Ready when the client has closed the connection without sending more. A further request is kept for hyper.
+    pub fn poll_left(self, cx: &mut Context<'_>) -> Poll<()> {
+        let mut first_line = self.first_line.borrow_mut();
+        if first_line.has_pending() {
+            return Poll::Pending;
+        }
+        let mut byte = [0];
+        let mut buffer = ReadBuf::new(&mut byte);
+        let result = ready!(Pin::new(&mut **self.stream.borrow_mut()).poll_read(cx, &mut buffer));
+        if result.is_err() || buffer.filled().is_empty() {
+            return Poll::Ready(());
+        }
+        first_line.put_back(buffer.filled());
+        Poll::Pending
+    }
+
     /// Ready when the client has closed the connection. What it sends meanwhile is discarded.
     pub fn poll_closed(mut self, cx: &mut Context<'_>) -> Poll<()> {
         let mut bytes = [0; 1024];
@@ -75,6 +91,10 @@ impl AsyncWrite for Socket<'_, '_> {
             Phase::Sending => {
                 self.share.resize(0);
                 self.progress.begin(Phase::Idle);
+                // The socket does not announce bytes that were put back.
+                if self.first_line.borrow().has_pending() {
+                    cx.waker().wake_by_ref();
+                }
             }
             Phase::SendingPart => {
                 self.progress.begin(Phase::AwaitingPart);
