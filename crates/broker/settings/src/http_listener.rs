@@ -1,4 +1,4 @@
-//! The listeners of the Schema Registry and the console.
+//! The listeners of the Schema Registry, the console and the REST API.
 
 use klamm_config::addresses::host_and_port;
 

@@ -12,7 +12,7 @@
 //! - [`environment`], [`bitnami`]: the variables of container images as properties
 //! - [`zookeeper`]: lines for a file of a cluster with ZooKeeper
 //! - [`lists`]: changes of single elements of a list
-//! - `http_listener`: addresses of the registry and the console; `replica_selector`: classes for `replica.selector.class`
+//! - `http_listener`: addresses of the services next to a node; `replica_selector`: classes for `replica.selector.class`
 
 pub mod bitnami;
 pub mod docs;

@@ -5,7 +5,6 @@
 
 mod balance;
 mod client_metrics;
-mod console;
 mod consumer_groups;
 mod describe;
 mod dynamic;
@@ -22,6 +21,7 @@ mod registry;
 pub mod remote;
 mod rules;
 pub mod security;
+mod services;
 mod share_groups;
 mod sockets;
 mod synonyms;
@@ -49,7 +49,6 @@ use values::Values;
 pub use crate::table::balance::balance_state;
 pub use balance::{BalanceMode, BalanceSettings};
 pub use client_metrics::check_client_metrics;
-pub use console::ConsoleSettings;
 pub use consumer_groups::{
     BoundedSetting, ConsumerGroupOverrides, ConsumerGroupSettings, MigrationPolicy, ServerAssignor,
 };
@@ -65,6 +64,8 @@ pub use listeners::{Endpoint, ListenerSettings, SecurityProtocol};
 pub use observing::{HttpAddress, ObservingSettings, TelemetryReceiver, TelemetrySettings};
 pub use quorum::QuorumSettings;
 pub use registry::RegistrySettings;
+pub use services::console::ConsoleSettings;
+pub use services::rest::RestSettings;
 pub use share_groups::{OffsetReset, QueueConfig, ShareCoordinatorSettings, ShareGroupConfig, ShareSettings};
 pub use sockets::{ConnectionSettings, ListenerLimits, SocketSettings};
 pub use synonyms::is_secret;
@@ -98,6 +99,7 @@ pub struct Settings {
     pub observing: ObservingSettings,
     pub registry: RegistrySettings,
     pub console: ConsoleSettings,
+    pub rest: RestSettings,
     pub security: SecuritySettings,
     /// The config of a topic that sets nothing: defaults and broker-level synonyms.
     pub topic_defaults: TopicConfig,
@@ -259,6 +261,7 @@ impl Settings {
             observing: ObservingSettings::from_values(&values)?,
             registry: RegistrySettings::of_broker(values.originals())?,
             console: ConsoleSettings::from_values(&values)?,
+            rest: RestSettings::from_values(&values)?,
             security: SecuritySettings::from_values(&values)?,
             topic_defaults: TopicConfig::from_values(&TopicValues::of_broker(&values), remote.is_enabled),
             remote,

@@ -185,6 +185,7 @@ pub(super) fn refused_listeners(settings: &Settings) -> Vec<SettingsFault> {
             .check(settings.identity.is_broker, &settings.listeners, &settings.security.tls)
             .err(),
     );
+    faults.extend(settings.rest.check(settings.identity.is_broker, &settings.security.tls).err());
     faults.extend(settings.console.check(settings.identity.is_broker, &settings.security.tls).err());
     faults
 }

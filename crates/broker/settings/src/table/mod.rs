@@ -24,6 +24,7 @@ mod quotas;
 mod registry;
 mod remote;
 mod replication;
+mod rest;
 mod sockets;
 mod tokens;
 mod topic;
@@ -57,6 +58,7 @@ static BROKER: LazyLock<Table> = LazyLock::new(|| {
         quotas::ROWS,
         registry::ROWS,
         console::ROWS,
+        rest::ROWS,
         remote::ROWS,
         authorization::ROWS,
         authentication::ROWS,

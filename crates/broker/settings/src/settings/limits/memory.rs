@@ -2,7 +2,7 @@
 
 use klamm_config::definition::{Bounds, Default};
 
-use crate::settings::Settings;
+use crate::settings::{RestSettings, Settings};
 use crate::table;
 
 pub const MEMORY: &str = "klamm.memory.max.bytes";
@@ -46,9 +46,16 @@ const LIMITS: [(&str, u64); 25] = [
 ];
 /// Like those, on a broker with tiered storage.
 const REMOTE_CACHE: (&str, u64) = ("klamm.remote.cache.bytes", 1);
+/// Like those, on a broker with the REST API.
+const OF_REST: [(&str, u64); 3] =
+    [(RestSettings::CONNECTIONS_MAX, 0), (RestSettings::MEMORY_MAX, 1), (RestSettings::REQUEST_MAX, 0)];
 /// The limits that a batch of `message.max.bytes` must pass.
-const OF_ONE_BATCH: [&str; 3] =
-    ["klamm.max.decompressed.batch.bytes", "klamm.max.rewritten.batch.bytes", "socket.request.max.bytes"];
+const OF_ONE_BATCH: [&str; 4] = [
+    RestSettings::REQUEST_MAX,
+    "klamm.max.decompressed.batch.bytes",
+    "klamm.max.rewritten.batch.bytes",
+    "socket.request.max.bytes",
+];
 
 impl Settings {
     /// These settings for a process that may use `available` bytes, unless `klamm.memory.max.bytes` says otherwise. Limits that
@@ -74,7 +81,9 @@ impl Settings {
     }
 
     fn memory_limits(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        LIMITS.into_iter().chain((self.remote.is_enabled && self.identity.is_broker).then_some(REMOTE_CACHE))
+        let of_tiering = (self.remote.is_enabled && self.identity.is_broker).then_some(REMOTE_CACHE);
+        let of_rest = self.rest.is_enabled().then_some(OF_REST);
+        LIMITS.into_iter().chain(of_tiering).chain(of_rest.into_iter().flatten())
     }
 
     /// Whether a limit has a default that little memory has lowered.

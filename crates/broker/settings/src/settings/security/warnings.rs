@@ -6,7 +6,9 @@ use klamm_config::tls::ClientAuth;
 use klamm_config::value::Value;
 
 use super::authorization::RESERVED;
-use crate::settings::{ConsoleSettings, RegistrySettings, SecurityProtocol, Settings, synonyms};
+use crate::settings::{
+    ConsoleSettings, RegistrySettings, RestSettings, SecurityProtocol, Settings, synonyms,
+};
 
 impl Settings {
     /// One line each. `has_java_trust_store` is whether `-Djavax.net.ssl.trustStore` replaces the public authorities.
@@ -18,6 +20,8 @@ impl Settings {
         with_tls.extend(
             self.console.uses_tls().then_some((ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)),
         );
+        with_tls
+            .extend(self.rest.uses_tls().then_some((RestSettings::LISTENER_NAME, RestSettings::PROTOCOL)));
         let mut lines = Vec::new();
         for (name, protocol) in with_tls {
             let Ok(tls) = self.security.tls.of_listener(name, protocol) else { continue };
@@ -58,6 +62,7 @@ impl Settings {
         let services = [
             (RegistrySettings::LISTENER_NAME, self.registry.is_enabled()),
             (ConsoleSettings::LISTENER_NAME, self.console.listener.is_some()),
+            (RestSettings::LISTENER_NAME, self.rest.is_enabled()),
         ];
         let exists = |name: &str| {
             listeners.bound().any(|it| it.name == name)

@@ -5,11 +5,11 @@ use std::time::Duration;
 use klamm_config::addresses::{host_and_port, is_host_char};
 use klamm_config::definition::Refusal;
 
-use super::listeners::{Endpoint, ListenerSettings, NO_SASL, SecurityProtocol};
-use super::security::tls::TlsSettings;
-use super::values::Values;
 use crate::fault::SettingsFault;
 use crate::http_listener::HttpListener;
+use crate::settings::listeners::{Endpoint, ListenerSettings, NO_SASL, SecurityProtocol};
+use crate::settings::security::tls::TlsSettings;
+use crate::settings::values::Values;
 
 const SASL_LISTENER: &str = "klamm.console.sasl.listener";
 const HOST_NAMES: &str = "klamm.console.host.names";
@@ -70,7 +70,7 @@ impl ConsoleSettings {
     /// The protocol of a broker's listener that `https` corresponds to.
     pub const PROTOCOL: SecurityProtocol = SecurityProtocol::SaslSsl;
 
-    pub(super) fn from_values(values: &Values) -> Result<ConsoleSettings, SettingsFault> {
+    pub(in crate::settings) fn from_values(values: &Values) -> Result<ConsoleSettings, SettingsFault> {
         let text = |name| values.text(name).unwrap_or_default().trim();
         let names = values.list(HOST_NAMES).iter().filter(|name| !name.is_empty());
         let host_names: Option<_> = names.map(|name| host_name(name)).collect();
@@ -125,7 +125,7 @@ impl ConsoleSettings {
     }
 
     /// Whether the console can listen in this node.
-    pub(super) fn check(&self, is_broker: bool, tls: &TlsSettings) -> Result<(), SettingsFault> {
+    pub(in crate::settings) fn check(&self, is_broker: bool, tls: &TlsSettings) -> Result<(), SettingsFault> {
         if self.listener.is_some() && !is_broker {
             Err(SettingsFault::Refused { name: ConsoleSettings::LISTENER, refusal: NO_BROKER })
         } else if self.uses_tls() {
