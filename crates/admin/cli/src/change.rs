@@ -72,7 +72,7 @@ impl Context {
             let changed = run(if question.is_some() { Mode::DryRun } else { flags.mode() }).await?;
             let describe = |page: &mut Page| describe(page, &changed.outcome);
             match question.take() {
-                Some(question) => preview(&describe, &self.place(&changed.command), question)?,
+                Some(question) => self.confirm_preview(&changed.command, question, &describe)?,
                 None => {
                     return self.show_change(
                         &changed,
@@ -82,6 +82,19 @@ impl Context {
                 }
             }
         }
+    }
+
+    /// Shows the outcome of the dry run of `command`, and succeeds if the user agrees to the change.
+    pub fn confirm_preview(&self, command: &str, question: &str, describe: &dyn Fn(&mut Page)) -> Done {
+        let mut page = Page::new(Format::Table, true);
+        describe(&mut page);
+        page.line(format_args!("This changes {}.", self.place(command))).print_preview();
+        confirm(question)
+    }
+
+    /// Shows a dry run that has found nothing to change as the result, since there is nothing to confirm.
+    pub fn show_unchanged(&self, changed: &dyn Json, describe: &dyn Fn(&mut Page)) -> Done {
+        self.show_change(changed, None, describe)
     }
 
     /// The cluster, registry or Connect cluster that a command changes.
@@ -105,14 +118,6 @@ impl Context {
         }
         self.print(changed, &page)
     }
-}
-
-/// Shows the outcome of a dry run, and succeeds if the user agrees to the change.
-fn preview(describe: &dyn Fn(&mut Page), place: &str, question: &str) -> Done {
-    let mut page = Page::new(Format::Table, true);
-    describe(&mut page);
-    page.line(format_args!("This changes {place}.")).print_preview();
-    confirm(question)
 }
 
 /// Succeeds if the user agrees on a terminal.

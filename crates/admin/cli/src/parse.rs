@@ -2,6 +2,7 @@
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 pub use klamm_operations::units::{duration, size};
+use klamm_record_operations::content::encode::Encoding;
 use klamm_time::{DAY_MS, Zone, iso};
 use serde::de::DeserializeOwned;
 
@@ -11,6 +12,11 @@ pub fn choice<T: DeserializeOwned + Clone + Send + Sync + 'static>(
 ) -> impl TypedValueParser<Value = T> {
     PossibleValuesParser::new(names.iter().copied())
         .try_map(|name| serde_json::from_value::<T>(name.replace('-', "_").into()))
+}
+
+/// How the text of a key or value becomes bytes.
+pub fn encodings() -> impl TypedValueParser<Value = Encoding> {
+    choice(&["text", "json", "hex", "base64", "int32", "int64"])
 }
 
 /// `NAME=VALUE`; the value may be empty.
@@ -45,6 +51,19 @@ pub fn time(text: &str) -> Result<i64, String> {
     let expected = "expected a time such as 2026-03-01, '2026-03-01 14:30', 2026-03-01T14:30:00Z, 2h (ago), now, or \
                     milliseconds since 1970";
     time.filter(|time| *time >= 0).ok_or_else(|| expected.to_owned())
+}
+
+/// A time as [`time`] reads it, or a duration after now (`+2h`, `in 2h`). A duration must say which is meant.
+pub fn past_or_future(text: &str) -> Result<i64, String> {
+    let text = text.trim();
+    if let Some(ahead) = text.strip_prefix('+').or(text.strip_prefix("in ")) {
+        let ahead = duration(ahead).map_err(|_| "expected a duration with a unit, such as +2h".to_owned())?;
+        return Ok(klamm_time::now_ms().saturating_add(ahead.as_millis() as i64));
+    }
+    if text.parse::<i64>().is_err() && duration(text).is_ok() {
+        return Err(format!("write +{text} for a time in the future, or -{text} for one in the past"));
+    }
+    time(text)
 }
 
 /// The number of digits tells seconds, microseconds and nanoseconds of this century from milliseconds.
@@ -88,5 +107,13 @@ mod tests {
         for wrong in ["-5", "2026-13-01", "2026", "20260301", "01/03/2026", "1M"] {
             assert!(time(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_duration_needs_a_direction_where_the_future_is_possible() {
+        let now = time("now").unwrap();
+        assert!(["+2h", "in 2h"].iter().all(|ahead| past_or_future(ahead).unwrap() >= now + 7_200_000));
+        assert!(past_or_future("-2h").unwrap() < past_or_future("now").unwrap());
+        assert!(past_or_future("2h").is_err() && past_or_future("+x").is_err());
     }
 }

@@ -8,9 +8,12 @@
 //! - [`content`]: keys and values as text, and filters for them
 //! - [`read`]: pages, streams and the live tail; [`write`]: new records
 //! - [`files`]: records as JSON lines and CSV, in both directions
+//! - [`jobs`]: the unfinished records of a share group; [`letters`]: its dead ones
 
 pub mod content;
 pub mod files;
+pub mod jobs;
+pub mod letters;
 pub mod read;
 pub mod selection;
 pub mod write;

@@ -48,6 +48,10 @@ impl Page {
         self.is_wide
     }
 
+    pub fn is_dry_run(&self) -> bool {
+        self.is_dry_run
+    }
+
     /// Chooses between words such as `Created` and `Would create`.
     pub fn tense<'a>(&self, applied: &'a str, dry_run: &'a str) -> &'a str {
         if self.is_dry_run { dry_run } else { applied }

@@ -2,7 +2,7 @@
 //! for dead leaders.
 //!
 //! - `source`: the offsets and leaders of a topic; `fetch`: one request; `chunk`: the records in its response
-//! - `matcher`: selects records by key and filter
+//! - `matcher`: selects records by key and filter; `lookup`: records at scattered offsets
 //! - `cursor`: a position in all partitions, as a text
 //! - `partition_reader`: reads one partition in either direction; [`scan`]: merges partitions by time; [`browse`]: pages
 //! - [`tail`]: new records; `polls`: its requests; [`pace`]: limits its cost; [`sampling`]: what it skips
@@ -14,6 +14,7 @@ mod fetch;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub mod fuzzing;
+pub(crate) mod lookup;
 pub(crate) mod matcher;
 pub mod pace;
 mod partition_reader;

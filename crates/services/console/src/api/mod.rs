@@ -6,6 +6,7 @@ mod cluster;
 mod configs;
 mod connectors;
 mod groups;
+mod jobs;
 mod reassignments;
 mod records;
 mod schemas;
@@ -23,6 +24,7 @@ pub fn routes() -> Routes {
     session::routes(&mut api);
     cluster::routes(&mut api);
     groups::routes(&mut api);
+    jobs::routes(&mut api);
     transactions::routes(&mut api);
     records::routes(&mut api);
     topics::routes(&mut api);

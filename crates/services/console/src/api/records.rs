@@ -84,7 +84,7 @@ impl Place {
     }
 }
 
-fn schemas(call: &Call) -> Schemas {
+pub(super) fn schemas(call: &Call) -> Schemas {
     Schemas { registry: call.registry().cloned(), cache: call.state() }
 }
 

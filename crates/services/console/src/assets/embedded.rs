@@ -15,8 +15,8 @@ const FILES: &[(&str, &[u8])] = files! {
         "quotas.js" "terms.js" "topic-tab.js" "user-dialogs.js" "users.js"]
     "pages/config/" ["dialogs.js" "view.js"]
     "pages/connectors/" ["connector.js" "connectors.css" "dialogs.js" "list.js" "settings.js" "terms.js"]
-    "pages/groups/" ["cells.js" "dialogs.js" "group.js" "lag.js" "list.js" "queue.js" "reset.js" "tables.js"
-        "topic-tab.js"]
+    "pages/groups/" ["cells.js" "dialogs.js" "group.js" "job-cells.js" "jobs.css" "jobs.js" "lag.js" "letters.js"
+        "list.js" "queue.js" "reset.js" "tables.js" "topic-tab.js"]
     "pages/overview/" ["activity.js" "connectors.js" "logs.js" "node.js" "overview.css" "overview.js" "shared.js"]
     "pages/reassignments/" ["balance.js" "dialogs.js" "list.js"]
     "pages/records/" ["data.js" "detail.js" "download.js" "pages.js" "produce.js" "records.css" "rows.js"

@@ -17,7 +17,7 @@ export const ROUTES = [
   { path: '/reassignments', module: 'reassignments/list.js', css: ['topics/topics.css'] },
 
   { path: '/groups', module: 'groups/list.js' },
-  { path: '/groups/:id/:tab?', module: 'groups/group.js', css: ['topology/topology.css'] },
+  { path: '/groups/:id/:tab?', module: 'groups/group.js', css: ['topology/topology.css', 'records/records.css', 'groups/jobs.css'] },
 
   { path: '/transactions', module: 'transactions/list.js' },
   { path: '/transactions/:id', module: 'transactions/transaction.js' },

@@ -15,6 +15,7 @@ mod cluster;
 mod copy_lag;
 mod greeting;
 mod network;
+mod queue_counts;
 mod queues;
 mod requests;
 mod strays;

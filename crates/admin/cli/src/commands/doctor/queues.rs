@@ -1,4 +1,4 @@
-//! Share groups: their state topic, partitions that a limit blocks, and settings that lose records.
+//! Share groups: their state topic, and settings that lose records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,15 +9,15 @@ use klamm_client_core::admin::share_groups::{offsets_in, offsets_request};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, Connection};
 use klamm_config::Properties;
-use klamm_settings::table::{BACKOFF_MAX_MS, DELAY_MAX_MS};
+use klamm_settings::table::BACKOFF_MAX_MS;
 use klamm_wire::describe_share_group_offsets::ShareRecordCounts;
 use klamm_wire::{ApiKey, ListGroupsRequest};
 
 use super::brokers::Broker;
 use super::check::Check;
 use super::cluster::{cannot_be_created, cause, is_missing, unavailable};
-use super::requests;
 use super::visit::Entrance;
+use super::{queue_counts, requests};
 use crate::output::units::{count, duration};
 
 const NAME: &str = "share groups";
@@ -28,6 +28,7 @@ const LETTERS_TOPIC: &str = "errors.deadletterqueue.topic.name";
 const LETTERS_PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
 const LETTERS_CREATE: &str = "errors.deadletterqueue.auto.create.topics.enable";
 const LETTERS_ENABLE: &str = "errors.deadletterqueue.group.enable";
+const LETTERS_COPY: &str = "errors.deadletterqueue.copy.record.enable";
 /// The highest `share.delivery.count.limit` that a broker can allow.
 const DELIVERIES_MAX: u64 = 25;
 /// The first version of ListGroups with types.
@@ -53,9 +54,10 @@ pub async fn examine(entrance: &Entrance, brokers: &[Broker], only: Option<&str>
     let (Some(first), false) = (brokers.first(), groups.is_empty()) else { return checks };
     checks.extend(of_state_topic(entrance, brokers).await);
     for (id, partitions) in &groups {
-        checks.extend(
-            partitions.iter().flat_map(|(partition, counts)| of_counts(id, partition, counts.as_ref()?)),
-        );
+        for (partition, counts) in partitions {
+            checks
+                .extend(counts.iter().flat_map(|counts| queue_counts::examine(NAME, id, partition, counts)));
+        }
     }
     checks.extend(of_settings(brokers, first, &groups).await);
     if checks.is_empty() {
@@ -113,39 +115,6 @@ async fn coordinated(
     Ok((groups, unknown))
 }
 
-fn of_counts(id: &str, partition: &TopicPartition, counts: &ShareRecordCounts) -> Option<Check> {
-    let ShareRecordCounts { blocked_by: limit, blocked_offset: offset, expired, invalid_headers, .. } =
-        counts;
-    let (evidence, remedy) = if !limit.is_empty() {
-        (
-            format!(
-                "{partition} is blocked for {id} by the limit on {limit}; offset {offset} is the oldest unfinished one"
-            ),
-            "Later records are late, not lost. Let the consumers finish the oldest records, or raise the setting. Records \
-             with long delays can go to a topic of their own.",
-        )
-    } else if *expired > 0 {
-        (
-            format!(
-                "retention or compaction has removed {} of {partition} that {id} had not finished",
-                count(expired, "record")
-            ),
-            "Raise the topic's retention above the longest delay, and do not compact a topic that is a queue.",
-        )
-    } else if *invalid_headers > 0 {
-        (
-            format!(
-                "{id} has ignored the header klamm.deliver.at of {} in {partition}",
-                count(invalid_headers, "record")
-            ),
-            "The header's value must be the milliseconds since 1970, in decimal digits.",
-        )
-    } else {
-        return None;
-    };
-    Some(Check::warning(NAME, evidence, remedy))
-}
-
 /// Kafka's brokers drop the settings that they do not know, so a broker that lacks them is one of Kafka.
 async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec<Check> {
     let ids = Vec::from_iter(groups.keys().cloned());
@@ -172,6 +141,7 @@ async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec
                 Some(Check::unknown(NAME, format_args!("the dead-letter topic {topic}: {}", cause(&fault))))
             };
             checks.extend(dead_letters(first, id, topic).await.unwrap_or_else(unknown));
+            checks.extend((!is_true(settings, LETTERS_COPY)).then(|| without_copies(id, topic)));
         }
         if !having.is_empty() && !lacking.is_empty() {
             checks.push(mixed(id, settings, lacking.iter().map(|(broker, _)| broker.to_string()).collect()));
@@ -193,14 +163,11 @@ async fn of_settings(brokers: &[Broker], first: &Broker, groups: &Groups) -> Vec
     checks
 }
 
-/// Brokers accept a dead-letter topic that they cannot use, and then drop the dead records.
+/// Brokers accept a dead-letter topic that they cannot use, and the dead records then wait. Kafka's brokers drop them.
 async fn dead_letters(broker: &Broker, id: &str, topic: &str) -> Result<Option<Check>, ClientFault> {
     let connection = &broker.connection;
     let keys = [LETTERS_PREFIX, LETTERS_CREATE];
     let of_broker = requests::configs(connection, ResourceType::Broker, broker.id.to_string(), &keys).await?;
-    let is_true = |settings: &Properties, name| {
-        settings.get(name).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
-    };
     let prefix = of_broker.get(LETTERS_PREFIX).map_or("", String::as_str);
     let (why, remedy) =
         match requests::configs(connection, ResourceType::Topic, topic.to_owned(), &[LETTERS_ENABLE]).await {
@@ -217,7 +184,24 @@ async fn dead_letters(broker: &Broker, id: &str, topic: &str) -> Result<Option<C
             Err(_) if is_true(&of_broker, LETTERS_CREATE) => return Ok(None),
             Err(_) => ("does not exist".to_owned(), format!("Create the topic with {LETTERS_ENABLE}=true.")),
         };
-    Ok(Some(Check::warning(NAME, format_args!("dead records of {id} are dropped: {topic} {why}"), remedy)))
+    Ok(Some(Check::warning(
+        NAME,
+        format_args!("dead letters of {id} cannot be written: {topic} {why}"),
+        remedy,
+    )))
+}
+
+fn is_true(settings: &Properties, name: &str) -> bool {
+    settings.get(name).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+}
+
+fn without_copies(id: &str, topic: &str) -> Check {
+    let evidence =
+        format!("the dead letters of {id} in {topic} lack the key, the value and the headers of their jobs");
+    let remedy = format!(
+        "Such a job can be sent back only while its topic still has the record. Set {LETTERS_COPY}=true for the group."
+    );
+    Check::warning(NAME, evidence, remedy)
 }
 
 fn mixed(id: &str, settings: &Properties, brokers: Vec<String>) -> Check {
@@ -229,24 +213,19 @@ fn mixed(id: &str, settings: &Properties, brokers: Vec<String>) -> Check {
     Check::warning(NAME, evidence, remedy)
 }
 
-/// The setting that lets a record wait longest, and that time in ms.
+/// The setting that lets a record wait longest, and that time in ms. Schedules are up to the producers, so the
+/// leaders count those that are too late.
 fn longest_wait(settings: &Properties) -> Option<(&'static str, u64)> {
     let get = |name: &'static str, default: u64| {
         (name, settings.get(name).and_then(|it| it.trim().parse().ok()).unwrap_or(default))
     };
-    let has_schedule =
-        settings.get("klamm.share.schedule.enable").is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
     // The wait doubles from the second delivery on.
     let doublings = get("share.delivery.count.limit", DELIVERIES_MAX).1.clamp(2, DELIVERIES_MAX) - 2;
     let (name, first_ms) = get("klamm.share.retry.backoff.ms", 0);
     let last = (name, first_ms.saturating_mul(1 << doublings));
     let most = get("klamm.share.retry.backoff.max.ms", BACKOFF_MAX_MS.unsigned_abs());
-    let waits = [
-        Some(get("klamm.share.delay.ms", 0)),
-        has_schedule.then(|| get("klamm.share.delay.max.ms", DELAY_MAX_MS.unsigned_abs())),
-        Some(if last.1 < most.1 { last } else { most }),
-    ];
-    waits.into_iter().flatten().filter(|(_, ms)| *ms > 0).max_by_key(|(_, ms)| *ms)
+    let waits = [get("klamm.share.delay.ms", 0), if last.1 < most.1 { last } else { most }];
+    waits.into_iter().filter(|(_, ms)| *ms > 0).max_by_key(|(_, ms)| *ms)
 }
 
 fn retention(id: &str, setting: &str, wait_ms: u64, topic: &str, of_topic: &Properties) -> Option<Check> {
@@ -276,14 +255,14 @@ mod tests {
             let (setting, wait_ms) = longest_wait(&properties(&group.replace("K.", PREFIX)))?;
             retention("g", setting, wait_ms, "t", &properties(topic)).map(|check| check.evidence)
         };
-        let expected = "records of g can wait 7d (klamm.share.delay.max.ms), but t keeps them for 1h";
+        let expected = "records of g can wait 7d (klamm.share.delay.ms), but t keeps them for 1h";
         assert_eq!(
-            found("K.schedule.enable=true K.delay.ms=5", "retention.ms=3600000").as_deref(),
+            found("K.retry.backoff.ms=5 K.delay.ms=604800000", "retention.ms=3600000").as_deref(),
             Some(expected)
         );
         assert!(found("K.retry.backoff.ms=1", "retention.ms=60000").is_some());
         assert_eq!(found("K.retry.backoff.ms=1 share.delivery.count.limit=5", "retention.ms=60000"), None);
-        assert_eq!(found("K.delay.max.ms=9999999 K.order=key", "retention.ms=1"), None);
+        assert_eq!(found("K.schedule.enable=true K.order=key", "retention.ms=1"), None);
         for topic in ["retention.ms=-1", "retention.ms=9", "retention.ms=1 cleanup.policy=compact"] {
             assert_eq!(found("K.delay.ms=9", topic), None, "{topic}");
         }

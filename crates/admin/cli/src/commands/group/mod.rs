@@ -1,12 +1,16 @@
 //! `klamm group`
 
+mod choice;
 mod describe;
+mod jobs;
 mod list;
 mod queue;
+mod redrive;
 mod reset;
 
 use clap::Subcommand;
 use klamm_operations::groups::delete::{DeleteGroup, DeleteOffsets, DeletedOffsets};
+use klamm_operations::groups::jobs::actions::Action;
 use klamm_operations::groups::remove_member::RemoveMember;
 
 use crate::change::ChangeFlags;
@@ -21,7 +25,7 @@ pub enum Verb {
     List(list::Flags),
     /// Show the members of a group, and its offsets and lag by partition
     ///
-    /// A share group also has waiting, locked and dead records, and a streams group has tasks. Both are shown with the settings
+    /// A share group also has due, scheduled, locked and dead jobs, and a streams group has tasks. Both are shown with the settings
     /// that differ from the defaults.
     #[command(after_help = describe::EXAMPLES)]
     Describe {
@@ -34,6 +38,27 @@ pub enum Verb {
     /// the log is replaced by its start or end.
     #[command(alias = "seek", after_help = reset::EXAMPLES)]
     Reset(reset::Flags),
+    /// List the unfinished jobs of a share group
+    ///
+    /// Without --state it lists the scheduled jobs; with --offset, --key or --filter, those in any state. The default
+    /// of --limit is 100.
+    #[command(after_help = jobs::LIST_EXAMPLES)]
+    Jobs(choice::SelectionFlags),
+    /// Finish waiting jobs of a share group without running them
+    #[command(after_help = jobs::CHANGE_EXAMPLES)]
+    Cancel(jobs::Flags),
+    /// Make scheduled or held jobs of a share group due
+    #[command(after_help = jobs::CHANGE_EXAMPLES)]
+    RunNow(jobs::Flags),
+    /// End the locks of jobs, so that other workers of the share group get them
+    #[command(after_help = jobs::CHANGE_EXAMPLES)]
+    Unlock(jobs::Flags),
+    /// Send the dead letters of a share group back to their partitions
+    ///
+    /// Each letter is sent once, also if the command is interrupted and repeated. The progress is kept in a topic with the
+    /// name of the dead-letter topic and the ending .redrives, which the command creates.
+    #[command(after_help = redrive::EXAMPLES)]
+    Redrive(redrive::Flags),
     /// Delete a group without members, and its offsets
     Delete {
         /// Id of the group
@@ -67,6 +92,11 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
         Verb::List(flags) => list::run(flags, context).await,
         Verb::Describe { group } => describe::run(&group, context).await,
         Verb::Reset(flags) => reset::run(flags, context).await,
+        Verb::Jobs(flags) => jobs::list(flags, context).await,
+        Verb::Cancel(flags) => jobs::change(Action::Cancel, flags, context).await,
+        Verb::RunNow(flags) => jobs::change(Action::RunNow, flags, context).await,
+        Verb::Unlock(flags) => jobs::change(Action::Unlock, flags, context).await,
+        Verb::Redrive(flags) => redrive::run(flags, context).await,
         Verb::Delete { group, flags } => {
             let describe = |page: &mut Page, deleted: &DeletedOffsets| show_deleted(page, "group", deleted);
             context.destructive_change(&DeleteGroup { group }, flags, "Delete the group?", describe).await
@@ -107,8 +137,14 @@ async fn remove_member(change: &RemoveMember, flags: ChangeFlags, context: &Cont
 mod tests {
     use klamm_operations::Change;
     use klamm_operations::groups::group::TopicPartitions;
+    use klamm_operations::groups::jobs::JobState;
     use klamm_operations::groups::reset::ResetOffsets;
     use klamm_operations::groups::reset::plan::ResetTarget::*;
+    use klamm_record_operations::content::encode::Encoding;
+    use klamm_record_operations::jobs::change::{JobChange, JobChangeRequest};
+    use klamm_record_operations::jobs::choice::JobChoice;
+    use klamm_record_operations::jobs::search::{JobSelection, Reading};
+    use klamm_record_operations::letters::redrive::{Redrive, RedriveRequest};
 
     use super::*;
     use crate::testing::parsed;
@@ -126,6 +162,40 @@ mod tests {
             );
             let remove = RemoveMember { group: "g".to_owned(), instance_id: id.clone() }.command();
             assert!(matches!(parsed(&remove), Verb::RemoveMember { instance_id, .. } if instance_id == id));
+        }
+    }
+
+    #[test]
+    fn commands_choose_the_same_jobs() {
+        let text = |text: &str| Some(text.to_owned());
+        let choice = JobChoice {
+            topic: text("-t"),
+            partitions: text("0,2"),
+            offsets: text("5-7"),
+            key: text("ff"),
+            key_encoding: Encoding::Hex,
+            filter: text("-value.a=1 b"),
+        };
+        for group in IDS.map(str::to_owned) {
+            let selection = JobSelection {
+                group: group.clone(),
+                choice: choice.clone(),
+                states: JobState::ALL.to_vec(),
+                from: Some(1_772_375_400_123),
+                until: Some(i64::MAX),
+                limit: Some(3),
+            };
+            let request = JobChangeRequest { selection, all: true, previewed: None };
+            let change = JobChange { action: Action::RunNow, request, reading: Reading::default() };
+            assert!(
+                matches!(parsed(&change.command()), Verb::RunNow(flags) if flags.request() == change.request)
+            );
+            let request =
+                RedriveRequest { group, choice: choice.clone(), limit: Some(3), now: true, dismiss: true };
+            let redrive = Redrive { request, reading: Reading::default() };
+            assert!(
+                matches!(parsed(&redrive.command()), Verb::Redrive(flags) if flags.request() == redrive.request)
+            );
         }
     }
 

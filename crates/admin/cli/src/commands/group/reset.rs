@@ -132,6 +132,11 @@ fn remarks(page: &mut Page, reset: &OffsetsReset) {
             count(limited, "partition")
         ));
     }
+    if reset.pending_dead > 0 {
+        let verb = page.tense("has discarded", "would discard");
+        let letters = count(reset.pending_dead, "dead letter");
+        page.warn(format!("the reset {verb} {letters} that the dead-letter topic does not have yet"));
+    }
     if reset.is_new_group {
         page.warn(format!("group {} is new; the reset creates it", reset.group));
     }

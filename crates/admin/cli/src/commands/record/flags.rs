@@ -60,7 +60,7 @@ pub struct Selected {
     #[arg(short, long)]
     pub key: Option<String>,
     /// How the text of --key becomes bytes
-    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = parse::encodings())]
     pub key_encoding: Encoding,
     /// Only records that match, such as 'value.total > 100'
     #[arg(long, allow_hyphen_values = true)]
@@ -188,7 +188,7 @@ pub struct Produce {
     #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
     pub ignore: Vec<Ignored>,
     /// How the text of a value becomes bytes
-    #[arg(long, default_value = "text", value_parser = encodings(), conflicts_with = "subject")]
+    #[arg(long, default_value = "text", value_parser = parse::encodings(), conflicts_with = "subject")]
     pub encoding: Encoding,
     /// Values are JSON; encode them with the latest schema of this subject
     #[arg(long)]
@@ -197,7 +197,7 @@ pub struct Produce {
     #[arg(long, value_name = "NAME", requires = "subject")]
     pub message: Option<String>,
     /// As --encoding, for keys
-    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = parse::encodings())]
     pub key_encoding: Encoding,
     /// As --subject, for keys
     #[arg(long, value_name = "SUBJECT", conflicts_with = "key_encoding")]
@@ -206,7 +206,7 @@ pub struct Produce {
     #[arg(long, value_name = "NAME", requires = "key_subject")]
     pub key_message: Option<String>,
     /// As --encoding, for the values of --header
-    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = encodings())]
+    #[arg(long, value_name = "ENCODING", default_value = "text", value_parser = parse::encodings())]
     pub header_encoding: Encoding,
     /// The codec for records from the input
     #[arg(long, value_name = "CODEC", default_value = "none", value_parser = codecs())]
@@ -245,10 +245,6 @@ impl Produce {
             header_encoding: self.header_encoding,
         }
     }
-}
-
-fn encodings() -> impl TypedValueParser<Value = Encoding> {
-    parse::choice(&["text", "json", "hex", "base64", "int32", "int64"])
 }
 
 fn formats() -> impl TypedValueParser<Value = FormatChoice> {

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::delete::{check_each, outcomes};
 use super::group::{Group, GroupKind, TopicPartitions};
-use super::read;
+use super::{jobs, read};
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{self, OffsetRange};
 use crate::units::time_text;
@@ -50,6 +50,9 @@ pub struct OffsetsReset {
     pub skipped: i64,
     /// The lag of these partitions after the change.
     pub lag: i64,
+    /// Number of dead records of a share group in these partitions whose letters are not written yet. The reset
+    /// discards these letters.
+    pub pending_dead: i64,
     pub partitions: Vec<PartitionReset>,
     /// Only in a dry run: why the change would be refused now.
     pub obstacle: Option<Fault>,
@@ -95,7 +98,9 @@ impl Change for ResetOffsets {
             if let (Some(obstacle), Mode::Apply) = (&obstacle, mode) {
                 return Err(obstacle.clone());
             }
-            let partitions = self.plan(cluster, &group.as_ref().map(committed).unwrap_or_default()).await?;
+            let committed = group.as_ref().map(committed).unwrap_or_default();
+            let partitions = self.plan(cluster, &committed, is_share).await?;
+            let pending_dead = group.as_ref().map_or(0, |group| pending_dead(group, &partitions));
             if mode == Mode::Apply {
                 self.apply(cluster, &partitions, is_share).await?;
             }
@@ -106,7 +111,16 @@ impl Change for ResetOffsets {
             let lag = sum(|at| at.lag);
             let is_new_group = group.is_none();
             let group = self.group.clone();
-            Ok(OffsetsReset { group, is_new_group, read_again, skipped, lag, partitions, obstacle })
+            Ok(OffsetsReset {
+                group,
+                is_new_group,
+                read_again,
+                skipped,
+                lag,
+                pending_dead,
+                partitions,
+                obstacle,
+            })
         })
     }
 }
@@ -123,7 +137,12 @@ impl ResetOffsets {
         check_each("reset", &offsets.into_keys().collect(), response)
     }
 
-    async fn plan(&self, cluster: &Cluster, committed: &Committed) -> Result<Vec<PartitionReset>> {
+    async fn plan(
+        &self,
+        cluster: &Cluster,
+        committed: &Committed,
+        is_share: bool,
+    ) -> Result<Vec<PartitionReset>> {
         let mut model = match &self.to {
             ResetTarget::Group(other) if self.previewed.is_empty() => {
                 Some(self::committed(&read::one(cluster, other).await?))
@@ -146,6 +165,11 @@ impl ResetOffsets {
             }
             _ => BTreeMap::new(),
         };
+        let ranges = offsets::ranges(cluster, &layout, &ids).await;
+        let mut committed = committed.clone();
+        if is_share && matches!(self.to, ResetTarget::Shift(_)) {
+            self.skip_finished(cluster, &mut committed, &ranges).await?;
+        }
         let reset = |(id, range): (TopicPartition, Result<_>)| {
             let unread = |fault: Fault| fault.context(format!("cannot read the offsets of {id}"));
             let at_time = at_time.remove(&id).transpose().map_err(unread)?.filter(|offset| *offset >= 0);
@@ -158,7 +182,23 @@ impl ResetOffsets {
                 None => partition.toward(copied.unwrap_or_else(|| self.to.clone())),
             }
         };
-        offsets::ranges(cluster, &layout, &ids).await.into_iter().map(reset).collect()
+        ranges.into_iter().map(reset).collect()
+    }
+
+    /// A shift counts from the first unfinished offset, but the start offset of a share group may be an earlier one.
+    async fn skip_finished(
+        &self,
+        cluster: &Cluster,
+        committed: &mut Committed,
+        ranges: &offsets::ByPartition<OffsetRange>,
+    ) -> Result<()> {
+        for (id, range) in ranges {
+            if let (Some(Some(start)), Ok(range)) = (committed.get_mut(id), range) {
+                let in_log = (*start).max(range.start);
+                *start = jobs::first_unfinished(cluster, &self.group, id, in_log, range.end).await?;
+            }
+        }
+        Ok(())
     }
 
     /// The partitions to change, all of which exist.
@@ -212,6 +252,14 @@ fn committed(group: &Group) -> Committed {
         topic.partitions.iter().map(|at| (TopicPartition::new(topic.name.as_str(), at.partition), at.offset))
     });
     partitions.collect()
+}
+
+fn pending_dead(group: &Group, partitions: &[PartitionReset]) -> i64 {
+    let pending = |OffsetMove { topic, partition, .. }: &OffsetMove| {
+        let position = group.topic(topic)?.partitions.iter().find(|at| at.partition == *partition)?;
+        Some(position.records?.backlog?.pending_dead)
+    };
+    partitions.iter().filter_map(|reset| pending(&reset.change)).sum()
 }
 
 fn id_of(change: &OffsetMove) -> TopicPartition {

@@ -9,7 +9,9 @@ import { missingNotice, notice } from '../../kit/states.js';
 import { param, path } from '../../kit/url.js';
 import { inWords, kind, shortened, stateTone } from './cells.js';
 import { deleteDialog } from './dialogs.js';
+import { jobsView } from './jobs.js';
 import { lagChart, lagStats } from './lag.js';
+import { lettersView } from './letters.js';
 import { queueNotices, recordStats } from './queue.js';
 import { resetDialog } from './reset.js';
 import { memberTable, offsets } from './tables.js';
@@ -74,6 +76,11 @@ function content(group, chosen, subtopology, redraw) {
     { tab: 'members', label: 'Members', count: group.members?.length, draw: () => memberTable(group) },
     { tab: 'config', label: 'Settings', draw: () => settings(group.id) },
   ].slice(hasOffsets(group) ? 0 : 1);
+  if (group.kind === 'share') {
+    views.splice(1, 0,
+      { tab: 'jobs', label: 'Jobs', draw: () => jobsView(group.id, redraw) },
+      { tab: 'letters', label: 'Dead letters', draw: () => lettersView(group.id, redraw) });
+  }
   if (hasTopology(group)) views.unshift({ tab: 'topology', label: 'Topology', draw: () => topology(group, subtopology) });
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: `${base}/${view.tab}`, current: view === shown }));

@@ -5,7 +5,7 @@ import { h } from '../../kit/dom.js';
 import { field, fieldRow, input, radios, select } from '../../kit/form.js';
 import { count, name, plural, time } from '../../kit/format.js';
 import { badge, stat, stats } from '../../kit/parts.js';
-import { faultNotice, toast } from '../../kit/states.js';
+import { faultNotice, notice, toast } from '../../kit/states.js';
 import { table } from '../../kit/table.js';
 import { path } from '../../kit/url.js';
 import { partitionName, shortened } from './cells.js';
@@ -79,9 +79,10 @@ function partitionTable(partitions) {
 }
 
 /** @param {any} outcome */
-function preview({ obstacle, read_again: again, skipped, lag, partitions }) {
+function preview({ obstacle, read_again: again, skipped, lag, pending_dead: pending, partitions }) {
   return [
     obstacle && faultNotice({ ...obstacle, message: `the reset cannot be applied now: ${obstacle.message}` }, 'warning'),
+    pending > 0 && notice('warning', `The reset discards ${plural(pending, 'dead letter')} that the dead-letter topic does not have yet.`),
     stats(stat('Read again', count(again)), stat('Skipped', count(skipped), { tone: skipped ? 'warning' : undefined }), stat('New lag', count(lag))),
     partitionTable(partitions),
     partitions.length > ROWS_MAX && h('p', { class: 'hint' }, `The totals include ${plural(partitions.length - ROWS_MAX, 'more partition')}.`),
