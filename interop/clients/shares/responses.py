@@ -436,7 +436,8 @@ def run(home: pathlib.Path, seeds: range) -> None:
         brokers = []
         for program in (KAFKA, KLAMM):
             (home / program.name).mkdir()
-            cluster = stack.enter_context(single_node(home / program.name, program, [*SETTINGS, *AUTHORIZER]))
+            settings = [*SETTINGS, *AUTHORIZER, "klamm.group.share.assignment=divided"]
+            cluster = stack.enter_context(single_node(home / program.name, program, settings))
             brokers.append(stack.enter_context(Broker(cluster.bootstrap)))
             wait_for_coordinators(brokers[-1])
         for seed in seeds:

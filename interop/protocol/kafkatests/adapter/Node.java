@@ -236,6 +236,8 @@ final class Node {
         // Tests compare whole responses, including the heartbeat interval that Klamm shortens after a rebalance.
         properties.put("klamm.group.consumer.rebalance.heartbeat.interval.ms", "3600000");
         properties.put("klamm.group.share.rebalance.heartbeat.interval.ms", "3600000");
+        // The tests expect the assignments of Kafka's assignor.
+        properties.put("klamm.group.share.assignment", "divided");
         // Without a persister Kafka does not store share state. Klamm always does, so one broker must be enough.
         if ("".equals(properties.getProperty("group.share.persister.class.name"))) {
             properties.put("share.coordinator.state.topic.replication.factor", "1");

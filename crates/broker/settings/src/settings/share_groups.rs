@@ -17,6 +17,8 @@ pub struct ShareSettings {
     pub members_max: i32,
     /// Maximum number of share sessions of the broker.
     pub sessions_max: usize,
+    /// Maximum number of partitions in all share sessions of the broker.
+    pub session_partitions_max: usize,
     /// Time after which the initialization of a share partition is tried again.
     pub initialize_retry_interval_ms: i32,
     /// Heartbeat interval of members that wait for an assignment.
@@ -129,6 +131,7 @@ impl ShareSettings {
         ShareSettings {
             members_max: values.int("group.share.max.size"),
             sessions_max: size("group.share.max.share.sessions"),
+            session_partitions_max: size("klamm.max.fetch.session.partitions"),
             initialize_retry_interval_ms: values.int("group.share.initialize.retry.interval.ms"),
             rebalance_heartbeat_interval_ms: values.int("klamm.group.share.rebalance.heartbeat.interval.ms"),
             index_memory_max: size("klamm.share.index.memory.max.bytes"),

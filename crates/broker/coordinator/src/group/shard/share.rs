@@ -12,10 +12,10 @@ use crate::group::consumer::heartbeat::Refusal;
 use crate::group::contract::{Caller, GroupAfter, GroupLimits, GroupResponse, GroupResult, ShareAnswer};
 use crate::group::kind::{Group, GroupKind};
 use crate::group::record::GroupRecord;
-use crate::group::share::ShareGroup;
 use crate::group::share::heartbeat::{self, Accepted, Heartbeat, JOIN, LEAVE};
 use crate::group::share::partitions::{STEP_IS_EARLY, StateStep};
 use crate::group::share::record::{ShareRecord, ShareValue};
+use crate::group::share::{ShareGroup, places_max};
 use crate::group::timer::TimerKey;
 use crate::shard::{Memory, RequestId};
 
@@ -150,6 +150,7 @@ impl GroupShard {
             client_host: &caller.client_host,
             config: &config,
             short_interval_ms: limits.share.rebalance_heartbeat_interval_ms,
+            places_max: places_max(&config, limits),
             is_busy: self.share_work.contains(group_id),
             metadata: &*limits.metadata,
             now,

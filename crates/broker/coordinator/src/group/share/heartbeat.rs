@@ -13,7 +13,7 @@ use klamm_settings::ShareGroupConfig;
 use klamm_wire::share_group_heartbeat::{Assignment, TopicPartitions};
 use klamm_wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
-use super::assignor::{self, Subscriber};
+use super::assignor::{Plan, Subscriber};
 use super::group::{Fingerprint, Partitions, ShareGroup, ShareMember, by_topic};
 use super::partitions::{StateStep, StateWork};
 use super::record::{ShareRecord, ShareValue};
@@ -58,6 +58,8 @@ pub struct Heartbeat<'a> {
     pub config: &'a ShareGroupConfig,
     /// The heartbeat interval while the member waits for an assignment.
     pub short_interval_ms: i32,
+    /// See [`super::places_max`].
+    pub places_max: usize,
     /// Requests to share coordinators may be in flight, so no further partition is initialized.
     pub is_busy: bool,
     pub metadata: &'a dyn GroupMetadata,
@@ -187,7 +189,8 @@ impl Heartbeat<'_> {
         let is_assignment_current = group.assignment_epoch >= group.epoch;
         let needs_assignment = has_new_topics
             || metadata_hash != group.metadata_hash
-            || (is_assignment_current && self.has_unassigned_partitions(&names));
+            || (is_assignment_current
+                && (self.has_unassigned_partitions(&names) || self.has_other_size(member)));
         let mut epoch = group.epoch;
         if needs_assignment {
             epoch = epoch.saturating_add(1);
@@ -205,6 +208,29 @@ impl Heartbeat<'_> {
         self.group.initialized().any(|id| topics.contains(&id.topic_id) && !assigned.contains(&id))
     }
 
+    /// Whether the target assignment was made with other settings, or by a broker that divides partitions.
+    fn has_other_size(&self, member: &ShareMember) -> bool {
+        let members = self.members(member);
+        let places: usize = members.values().map(|member| member.target.len()).sum();
+        let (subscribers, partitions) = self.subscribers_and_partitions(&members);
+        places != Plan::new(&subscribers, &partitions, self.places_max).places()
+    }
+
+    /// The input of the assignor.
+    fn subscribers_and_partitions<'m>(
+        &self,
+        members: &BTreeMap<&str, &'m ShareMember>,
+    ) -> (Vec<Subscriber<'m>>, Vec<TopicIdPartition>) {
+        let mut subscribers = Vec::new();
+        for &member in members.values() {
+            let topics = self.topic_ids(member.metadata.subscribed_topic_names.iter());
+            subscribers.push(Subscriber { topics, before: &member.target });
+        }
+        let topics = self.topic_ids(subscribed(members.values().copied()).into_iter());
+        let partitions = self.group.initialized().filter(|id| topics.contains(&id.topic_id));
+        (subscribers, partitions.collect())
+    }
+
     /// Whether the assignment interval is over. With short heartbeats, the first partitions of a group do not
     /// wait for it.
     fn may_assign(&self) -> bool {
@@ -220,15 +246,8 @@ impl Heartbeat<'_> {
     /// Calculates the target assignment, and returns the part of this member.
     fn assign(&self, member: &ShareMember, epoch: i32, records: &mut Vec<ShareRecord>) -> Partitions {
         let members = self.members(member);
-        let mut subscribers = Vec::new();
-        for &member in members.values() {
-            let topics = self.topic_ids(member.metadata.subscribed_topic_names.iter());
-            subscribers.push(Subscriber { topics, before: &member.target });
-        }
-        let topics = self.topic_ids(subscribed(members.values().copied()).into_iter());
-        let partitions: Vec<_> =
-            self.group.initialized().filter(|id| topics.contains(&id.topic_id)).collect();
-        let targets = assignor::assign(&subscribers, &partitions);
+        let (subscribers, partitions) = self.subscribers_and_partitions(&members);
+        let targets = Plan::new(&subscribers, &partitions, self.places_max).assign();
         let mut target_of_sender = Partitions::new();
         for ((member_id, member), target) in members.iter().zip(targets) {
             if target != member.target || !self.group.has_member(member_id) {

@@ -105,6 +105,25 @@ fn a_new_partition_is_read_from_its_beginning() {
 }
 
 #[test]
+fn members_read_all_partitions_unless_a_setting_or_the_limit_divides_them() {
+    let cases: [(&[_], _); 3] = [
+        (&[], 6),
+        (&[("klamm.group.share.assignment", "divided")], 2),
+        // A group gets a twentieth, which is two members for each partition.
+        (&[("klamm.max.fetch.session.partitions", "240")], 4),
+    ];
+    for (overrides, expected) in cases {
+        let mut shares = Shares::new(overrides, &[]);
+        let topics = vec![CreatePartitionsTopic { name: "t".to_owned(), count: 6, assignments: None }];
+        shares.call(3, &CreatePartitionsRequest { topics, timeout_ms: 1_000, validate_only: false });
+        let joined = ["a", "b", "c"].map(|member_id| (member_id, settle(&mut shares, member_id, 0).0));
+        for (member_id, epoch) in joined {
+            assert_eq!(settle(&mut shares, member_id, epoch).1.len(), expected, "{overrides:?}");
+        }
+    }
+}
+
+#[test]
 fn only_empty_groups_are_reset_and_deleted() {
     let mut shares = Shares::with_group(&[]);
     shares.produce(5);
