@@ -1,8 +1,24 @@
 #!/usr/bin/env bash
-# Java's clients and librdkafka push their metrics, and /metrics shows them; see telemetry.py.
+# Java's clients and librdkafka push their metrics, and /metrics shows them; see telemetry.py and older_clients.py.
 source "$(dirname "$0")/../../lib/env.sh"
+here=$interop/operations/telemetry
+export OLDER_CLIENTS=$INTEROP_WORK/older-clients
+
+install_older_librdkafka() {
+  local version folder
+  for version in 2.5.0 2.6.1 2.10.0; do
+    folder=$OLDER_CLIENTS/confluent-kafka-$version
+    [[ -e $folder/.done ]] && continue
+    rm -rf "$folder"
+    fetch "$INTEROP_WORK/venv/bin/pip" -q install --only-binary :all: --target "$folder" "confluent-kafka==$version"
+    touch "$folder/.done"
+  done
+}
 
 need_metrics_parser
 need_kafka_tools
+alone install_older_librdkafka
+need_jars "$here/clients/pom.xml" "$OLDER_CLIENTS/java"
 need_klamm
-python "$interop/operations/telemetry/telemetry.py" "$@"
+python "$here/telemetry.py" "$@"
+python "$here/older_clients.py"

@@ -1,7 +1,7 @@
 """Unmodified clients push their metrics (KIP-714), and another project's parsers read them from /metrics in both formats.
 
 A producer and a consumer of Java and of librdkafka run until their metrics are there. Then the subscription changes, and
-the running clients follow.
+the running clients follow. older_clients.py has the clients with known faults.
 """
 import contextlib
 import subprocess

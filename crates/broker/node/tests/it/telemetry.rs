@@ -8,8 +8,8 @@ use klamm_records::codec::compress;
 use klamm_records::{Compression, CompressionType, Scratch};
 use klamm_sim::{Client, SimNode};
 use klamm_wire::{
-    ApiKey, ApiVersionsRequest, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse,
-    PushTelemetryRequest, Request,
+    ApiKey, ApiVersionsRequest, ApiVersionsResponse, GetTelemetrySubscriptionsRequest,
+    GetTelemetrySubscriptionsResponse, PushTelemetryRequest, Request,
 };
 
 use crate::configs::alter;
@@ -80,10 +80,17 @@ impl Receiver {
     }
 
     fn is_advertised(&mut self) -> bool {
-        let (client_software_name, client_software_version) = ("tester".to_owned(), "1.2".to_owned());
-        let request =
-            ApiVersionsRequest { client_software_name, client_software_version, ..Default::default() };
-        self.call(3, &request).api_keys.iter().any(|api| api.api_key == ApiKey::PushTelemetry.key())
+        self.greet("klamm").api_keys.iter().any(|api| api.api_key == ApiKey::PushTelemetry.key())
+    }
+
+    /// Names the software of the connection.
+    fn greet(&mut self, software: &str) -> ApiVersionsResponse {
+        let request = ApiVersionsRequest {
+            client_software_name: software.to_owned(),
+            client_software_version: "1.2".to_owned(),
+            ..Default::default()
+        };
+        self.call(3, &request)
     }
 
     fn ask(&mut self, client_instance_id: Uuid) -> GetTelemetrySubscriptionsResponse {
@@ -149,7 +156,7 @@ fn the_apis_are_advertised_when_the_metrics_are_wanted_and_can_be_read() {
 fn a_client_gets_all_subscriptions_that_match_and_pushes_only_those() {
     let mut receiver = Receiver::new(&[ON]);
     receiver.is_advertised();
-    receiver.subscribe("a", &[("metrics", "a.,b."), ("match", "client_id=sh.*,client_software_name=tester")]);
+    receiver.subscribe("a", &[("metrics", "a.,b."), ("match", "client_id=sh.*,client_software_name=klamm")]);
     receiver.subscribe(
         "b",
         &[("metrics", "b.,c."), ("interval.ms", "2000"), ("match", r"client_software_version=1\.\d")],
@@ -175,6 +182,40 @@ fn a_client_gets_all_subscriptions_that_match_and_pushes_only_those() {
     let empty =
         PushTelemetryRequest { subscription_id, compression_type, metrics: Default::default(), ..push };
     assert_eq!((receiver.push(&empty), receiver.series().len()), (ErrorCode::None, 0));
+}
+
+#[test]
+fn each_software_is_asked_in_a_way_that_it_handles() {
+    let many = Vec::from_iter((0..1_000).map(|n| format!("m{n}"))).join(",");
+    let some = "org.apache.kafka.producer.,shop.";
+    let cases: [(_, _, &[&str], _); 7] = [
+        ("librdkafka", some, &["shop.", "org.apache.kafka."], CompressionType::Zstd),
+        ("an-application", "shop.", &["shop.", "org.apache.kafka."], CompressionType::Zstd),
+        ("librdkafka", &many, &["*"], CompressionType::Zstd),
+        ("librdkafka", "*", &["*"], CompressionType::Zstd),
+        ("librdkafka", "", &[], CompressionType::Zstd),
+        ("apache-kafka-java", some, &["org.apache.kafka.producer.", "shop."], CompressionType::Gzip),
+        ("kgo", "*", &[""], CompressionType::Zstd),
+    ];
+    for (software, metrics, expected, codec) in cases {
+        let mut receiver = Receiver::new(&[ON]);
+        receiver.subscribe("s", &[("metrics", metrics)]);
+        receiver.greet(software);
+        let told = receiver.ask(Uuid::ZERO);
+        assert_eq!(told.requested_metrics, expected, "{software}");
+        assert_eq!(told.accepted_compression_types[0], codec as i8, "{software}");
+    }
+}
+
+#[test]
+fn only_subscribed_metrics_are_kept_of_a_client_that_was_asked_for_more() {
+    let mut receiver = Receiver::new(&[ON]);
+    receiver.subscribe("s", &[("metrics", "org.apache.kafka.a")]);
+    receiver.greet("librdkafka");
+    let metrics = [sum("org.apache.kafka.a", 2, &[], 1.0), sum("org.apache.kafka.b", 2, &[], 2.0)];
+    let push = receiver.first_push(&data(&metrics));
+    assert_eq!(receiver.push(&push), ErrorCode::None);
+    assert_eq!(receiver.series(), [r#"kafka_client_a [("group_id", "g")] 1"#]);
 }
 
 #[test]

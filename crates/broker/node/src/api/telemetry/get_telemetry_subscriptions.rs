@@ -1,11 +1,10 @@
 //! GetTelemetrySubscriptions (key 71), version 0: a client learns its instance id, which metrics to push, and how often.
 
 use klamm_base::rng::random_uuid;
-use klamm_records::CompressionType::{Gzip, Lz4, Snappy, Zstd};
-use klamm_records::codec::is_available;
 use klamm_wire::{ApiKey, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse};
 
 use super::identity;
+use super::software::Software;
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::Common;
 use crate::broker::telemetry::{Telemetry, Visit};
@@ -41,16 +40,16 @@ fn handle(
     if let Err(error) = asked {
         return GetTelemetrySubscriptionsResponse { error_code: error.code(), ..Default::default() };
     }
-    let codecs = [Zstd, Lz4, Gzip, Snappy].into_iter().filter(|codec| is_available(*codec));
+    let software = Software::named(&identity.software_name);
     GetTelemetrySubscriptionsResponse {
         client_instance_id,
         subscription_id: selection.subscription_id,
-        accepted_compression_types: codecs.map(|codec| codec as i8).collect(),
+        accepted_compression_types: software.codecs().map(|codec| codec as i8).collect(),
         push_interval_ms: selection.interval_ms,
         telemetry_max_bytes: settings.push_bytes_max,
         // Kafka asks for increases. Totals stay right when a push is lost, or goes to another broker.
         delta_temporality: false,
-        requested_metrics: selection.metrics,
+        requested_metrics: software.requested_metrics(selection.metrics),
         ..GetTelemetrySubscriptionsResponse::default()
     }
 }

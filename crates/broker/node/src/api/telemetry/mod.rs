@@ -1,12 +1,14 @@
 //! APIs for the metrics of clients (KIP-714). Every authenticated client may use them.
 //!
 //! [`otlp`] reads the metrics of a push, with `protobuf`; `names` makes their texts fit for Prometheus.
+//! `software` works around known faults of clients.
 
 pub mod get_telemetry_subscriptions;
 mod names;
 pub mod otlp;
 mod protobuf;
 pub mod push_telemetry;
+mod software;
 
 use std::sync::Arc;
 
