@@ -30,7 +30,7 @@ SETTINGS = ("group.share.assignment.interval.ms=0", "group.share.assignor.offloa
 
 Message = dict[str, Any]
 # Key, value and headers.
-Record = tuple[bytes | None, bytes, list[tuple[str, bytes]]]
+Record = tuple[bytes | None, bytes | None, list[tuple[str, bytes]]]
 PLAIN: Record = (None, b"value", [])
 
 

@@ -29,6 +29,8 @@ TEXTS = ("error_message", "acknowledge_error_message")
 UNORDERED = ("topics", "partitions", "members", "subscribed")
 # The errors that refuse a request before its session epoch is used.
 REFUSALS = (42, 122, 123)
+# The errors with which a response names the current leader.
+NEW_LEADER = {6, 74}
 
 
 class Difference(Exception):
@@ -39,6 +41,9 @@ def comparable(value: Any, field: str = "") -> Any:
     """Replaces batches by their offsets, and keeps those with acquired records."""
     if isinstance(value, dict):
         kept = {key: comparable(item, key) for key, item in value.items() if key not in TEXTS}
+        if not NEW_LEADER & {value.get("error_code"), value.get("acknowledge_error_code")}:
+            # Kafka has zeros here, which franz-go takes for broker 0.
+            kept.pop("current_leader", None)
         if "records" in value:
             acquired = counts_of(value["acquired"])
             kept["records"] = [span for span in spans(value["records"] or b"")

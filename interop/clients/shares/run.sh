@@ -20,4 +20,7 @@ need_python
 need_kafka_broker
 alone build_workers
 need_klamm
+command -v node >/dev/null || cannot_run "Node.js is not installed"
+QUEUE_WORKER=${QUEUE_WORKER:-$(RUST_PROFILE=dev cargo_example klamm queue_worker)}
+export QUEUE_WORKER
 python "$here/shares.py" "$@"

@@ -3,6 +3,7 @@ import argparse
 import pathlib
 
 import backlog
+import guide
 import handover
 import kills
 import outage
@@ -18,6 +19,7 @@ PARTS: dict[str, Part] = {
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "outage": lambda home, _: outage.run(home),
     "queues": lambda home, options: queues.run(home, options.seed),
+    "guide": lambda home, options: guide.run(home, options.seed),
     "speed": lambda home, _: speed.run(home),
     "backlog": lambda home, options: backlog.run(home, options.seed),
 }

@@ -68,13 +68,15 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "shares",
         meaning: "share groups behave as on Kafka, and lose nothing when nodes are killed",
-        needs: &[Need::Java, Need::Maven, Need::Python, Need::Go, Need::Klamm],
-        seconds: 140,
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Go, Need::Node, Need::Klamm],
+        seconds: 180,
         covers: &[
             "crates/broker/coordinator/src/share",
             "crates/broker/coordinator/src/group/share",
             "crates/broker/node/src/api/share",
             "crates/broker/node/src/partitions/shares",
+            "docs/guides/queue-workers.md",
+            "examples/queue_worker",
         ],
         run: Run::Suite { folder: "clients/shares", arguments: &[], variables: &[] },
     },

@@ -1,0 +1,65 @@
+"""Builds and runs the programs of docs/guides/queue-workers.md."""
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+from typing import Self
+
+from jvm import FRUGAL, INTEROP
+from wait import PATIENCE
+
+GUIDE = INTEROP.parent / "docs/guides/queue-workers.md"
+# As the guide marks its blocks of code.
+LANGUAGES = ("python", "java", "go", "rust", "js")
+
+
+def block(language: str) -> str:
+    [text] = re.findall(rf"^```{language}\n(.*?)^```", GUIDE.read_text(), re.DOTALL | re.MULTILINE)
+    return text
+
+
+def build(language: str, home: pathlib.Path) -> list[str]:
+    """Returns the command that runs the worker."""
+    if language == "rust":
+        # As an example of the workspace, it needs no build of its own dependencies.
+        example = INTEROP.parent / "examples/queue_worker/main.rs"
+        assert block(language) == example.read_text(), f"the guide and {example} differ"
+        return [os.environ["QUEUE_WORKER"]]
+    source = home / {"python": "worker.py", "java": "Worker.java", "go": "worker.go", "js": "worker.mjs"}[language]
+    source.write_text(block(language))
+    if language == "java":
+        jars = f"{os.environ['INTEROP_BROKER']}/*"
+        subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", jars, source], check=True)
+        return ["java", *FRUGAL, "-cp", f"{jars}:{home}", "Worker"]
+    if language == "go":
+        subprocess.run(["go", "build", "-o", home / "worker", source], cwd=INTEROP / "clients/matrix/go", check=True)
+        return [str(home / "worker")]
+    return [sys.executable if language == "python" else "node", str(source)]
+
+
+def create_queue(bootstrap: str) -> None:
+    commands = 'klamm() { "$KLAMM_BIN" "$@"; }\n' + block("sh").replace("localhost:9092", bootstrap)
+    subprocess.run(["bash", "-ec", commands], check=True, stdout=subprocess.DEVNULL)
+
+
+class Worker:
+    def __init__(self, command: list[str], variables: dict[str, str], log: pathlib.Path) -> None:
+        self.log = log
+        self.clean_status = 128 + signal.SIGTERM if command[0] == "java" else 0
+        with open(log, "w") as output:
+            self.process = subprocess.Popen(command, env=os.environ | variables, stdout=output, stderr=output)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+        if kind:
+            print(f"--- {self.log}\n{self.log.read_text()[-3000:]}")
+
+    def wait_for_clean_exit(self) -> None:
+        status = self.process.wait(PATIENCE)
+        assert status == self.clean_status, f"the worker has ended with {status}"
