@@ -40,6 +40,11 @@ pub fn marked_incarnation_id(mut random: Uuid) -> Uuid {
     random
 }
 
+/// Whether an incarnation id is that of a node of Klamm.
+pub fn is_marked(incarnation_id: Uuid) -> bool {
+    incarnation_id.0.ends_with(MARK)
+}
+
 impl SettingsAtRisk {
     /// What the node `own_id` has to warn about. Its own registration may still be that of its predecessor.
     pub fn of(image: &MetadataImage, own_id: i32) -> Option<SettingsAtRisk> {
@@ -74,7 +79,7 @@ fn unmarked_nodes(image: &MetadataImage, own_id: i32) -> BTreeSet<i32> {
     let controllers =
         image.cluster.controllers().map(|controller| (controller.id, controller.incarnation_id));
     let others = brokers.chain(controllers).filter(|(id, _)| *id != own_id);
-    others.filter(|(_, incarnation_id)| !incarnation_id.0.ends_with(MARK)).map(|(id, _)| id).collect()
+    others.filter(|(_, incarnation_id)| !is_marked(*incarnation_id)).map(|(id, _)| id).collect()
 }
 
 fn has_own_settings(image: &MetadataImage, resource: &ConfigResource) -> bool {

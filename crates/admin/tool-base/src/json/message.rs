@@ -13,6 +13,9 @@ use klamm_base::codec::{
 pub use klamm_base::json_string::quoted;
 use klamm_java::JavaDouble;
 
+/// Fields from this tag on are Klamm's, and Kafka's tools do not print them.
+const FIRST_OWN_TAG: u32 = 19276;
+
 /// Replaces the text of one field, e.g. a number by its name; given its name and its JSON.
 pub type Rename = fn(&str, &str) -> Option<String>;
 
@@ -85,6 +88,7 @@ impl Printer {
             let size = self.reader.unsigned_varint()? as usize;
             let place = fields.iter().position(|field| {
                 field.tag == Some(tag)
+                    && tag < FIRST_OWN_TAG
                     && field.tagged.contains(form.version)
                     && field.versions.contains(form.version)
             });

@@ -6,15 +6,19 @@
 //!                                            `session`, `partition`                            `shard`, `records`
 //! ```
 //!
-//! - [`ranges`]: delivery states of offsets, as both sides keep them
+//! - [`ranges`]: delivery states of offsets, as both sides keep them; `sorted`: their container
+//! - [`holds`]: stored locks and back-offs; [`extension`]: all that only Klamm stores
 //! - [`shard`]: one partition of `__share_group_state`; [`records`]: its messages
 //! - [`partition`]: locks and deliveries at the leader; [`session`]: the partitions that each consumer reads
 
+pub mod extension;
+pub mod holds;
 pub mod partition;
 pub mod ranges;
 pub mod records;
 pub mod session;
 pub mod shard;
+mod sorted;
 
 use core::fmt;
 use std::sync::Arc;

@@ -3,7 +3,10 @@
 //! Where two ranges overlap, the higher delivery count wins, and then the higher state. So writes may be
 //! repeated, and may arrive in any order. An offset that no range contains has never been delivered.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use super::sorted::{Keyed, Sorted};
 
 /// Stored states of records. Kafka's state 1, acquired, is never stored.
 pub const AVAILABLE: i8 = 0;
@@ -14,6 +17,9 @@ pub const ARCHIVED: i8 = 4;
 
 /// The highest delivery limit that a broker allows. A range with this count replaces all others.
 pub const HIGHEST_COUNT: i16 = 25;
+
+/// Maximum number of ranges in one of Kafka's records. A batch of the default size holds 52,000.
+pub const RECORD_RANGES_MAX: usize = 51_500;
 
 /// Offsets from `first` to `last` with one state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,14 +58,28 @@ impl StateRange {
     }
 }
 
+/// The key is the last offset, so that the range with an offset is the first one from that offset on.
+impl Keyed for StateRange {
+    type Key = i64;
+
+    fn key(&self) -> i64 {
+        self.last
+    }
+}
+
 /// Disjoint ranges; neighbours with equal state and count are one range.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct StateRanges {
-    /// The key is the last offset, so that the range with an offset is the first one from that offset on.
-    by_last: BTreeMap<i64, StateRange>,
+    by_last: Sorted<StateRange>,
     finished_offsets: i64,
     unfinished_offsets: i64,
     unfinished_ranges: i64,
+}
+
+impl PartialEq for StateRanges {
+    fn eq(&self, other: &StateRanges) -> bool {
+        self.iter().eq(other.iter())
+    }
 }
 
 impl StateRanges {
@@ -69,7 +89,11 @@ impl StateRanges {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.by_last.is_empty()
+        self.len() == 0
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.by_last.bytes()
     }
 
     /// Number of offsets that are acknowledged or archived.
@@ -83,16 +107,34 @@ impl StateRanges {
     }
 
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &StateRange> {
-        self.by_last.values()
+        self.by_last.iter()
     }
 
     /// The range that contains `offset`, or else the next one.
     pub fn at_or_after(&self, offset: i64) -> Option<&StateRange> {
-        self.by_last.range(offset..).next().map(|(_, range)| range)
+        self.by_last.at_or_after(offset)
     }
 
     pub fn at(&self, offset: i64) -> Option<&StateRange> {
         self.at_or_after(offset).filter(|range| range.first <= offset)
+    }
+
+    /// The `count` longest ranges among the finished ones, in ascending order.
+    pub fn longest_finished(&self, count: usize) -> Vec<StateRange> {
+        let mut shortest_first = BinaryHeap::new();
+        for range in self.iter().filter(|range| range.is_finished()) {
+            let is_full = shortest_first.len() >= count;
+            if is_full && shortest_first.peek().is_none_or(|Reverse((size, _))| *size >= range.size()) {
+                continue;
+            }
+            if is_full {
+                shortest_first.pop();
+            }
+            shortest_first.push(Reverse((range.size(), range.last)));
+        }
+        let mut lasts: Vec<i64> = shortest_first.into_iter().map(|Reverse((_, last))| last).collect();
+        lasts.sort_unstable();
+        lasts.into_iter().filter_map(|last| self.at(last).copied()).collect()
     }
 
     /// Applies a valid range to all its offsets that do not have an equal or a higher priority already.
@@ -147,13 +189,13 @@ impl StateRanges {
     fn insert(&mut self, range: StateRange) {
         if range.first <= range.last {
             self.tally(&range, 1);
-            self.by_last.insert(range.last, range);
+            self.by_last.insert(range);
         }
     }
 
     fn remove(&mut self, range: StateRange) {
         self.tally(&range, -1);
-        self.by_last.remove(&range.last);
+        self.by_last.remove(range.last);
     }
 
     /// Adds a range to the counts if `sign` is 1, and subtracts it if it is -1.

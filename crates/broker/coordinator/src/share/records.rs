@@ -20,6 +20,7 @@ pub mod share_snapshot {
     //! All state of a share partition.
 
     use klamm_base::Uuid;
+    use klamm_wire::state_extension::StateExtension;
     use klamm_wire_derive::Message;
 
     #[derive(Clone, Debug, PartialEq, Message)]
@@ -45,6 +46,8 @@ pub mod share_snapshot {
         pub create_timestamp: i64,
         pub write_timestamp: i64,
         pub state_batches: Vec<StateBatch>,
+        #[kafka(tag = 19276, tagged = "0+")]
+        pub klamm_extension: StateExtension,
     }
 
     #[derive(Clone, Debug, PartialEq, Message)]
@@ -60,6 +63,7 @@ pub mod share_update {
     //! What changed since the last snapshot.
 
     use klamm_base::Uuid;
+    use klamm_wire::state_extension::StateExtension;
     use klamm_wire_derive::Message;
 
     #[derive(Clone, Debug, PartialEq, Message)]
@@ -82,6 +86,8 @@ pub mod share_update {
         #[kafka(default = -1, tag = 0, tagged = "0+")]
         pub delivery_complete_count: i32,
         pub state_batches: Vec<StateBatch>,
+        #[kafka(tag = 19276, tagged = "0+")]
+        pub klamm_extension: StateExtension,
     }
 
     #[derive(Clone, Debug, PartialEq, Message)]

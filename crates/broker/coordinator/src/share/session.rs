@@ -8,7 +8,8 @@
 //! another one             exists           INVALID_SHARE_SESSION_EPOCH
 //! any but 0               missing          SHARE_SESSION_NOT_FOUND
 //! ```
-//! A session also ends with the connection that has opened it.
+//! A session also ends with its connection, unless its member has locks that outlast connections. It is then
+//! *detached*, and the member's next request attaches it to another connection.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,6 +19,9 @@ use klamm_base::{ErrorCode, TopicIdPartition};
 /// Epochs of the requests that open and close a session.
 pub const OPEN: i32 = 0;
 pub const CLOSE: i32 = -1;
+
+/// The connection of a detached session. No connection has this number.
+pub const DETACHED: u64 = 0;
 
 /// A member of a group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -151,6 +155,18 @@ impl ShareSessions {
     pub fn of_connection(&self, connection: u64) -> Vec<(SessionKey, u64)> {
         let opened = self.by_key.iter().filter(|(_, session)| session.connection == connection);
         opened.map(|(key, session)| (key.clone(), session.id)).collect()
+    }
+
+    /// Moves a session to another connection, or to [`DETACHED`].
+    pub fn attach(&mut self, key: &SessionKey, connection: u64) {
+        if let Some(session) = self.by_key.get_mut(key) {
+            session.connection = connection;
+        }
+    }
+
+    /// The partitions of a session.
+    pub fn partitions(&self, key: &SessionKey) -> Vec<TopicIdPartition> {
+        self.by_key.get(key).map(|session| session.partitions.keys().copied().collect()).unwrap_or_default()
     }
 
     /// Whether any member of the group has a session.

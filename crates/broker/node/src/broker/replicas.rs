@@ -12,6 +12,7 @@ use klamm_wire::{AlterPartitionRequest, AlterPartitionResponse};
 use super::common::Common;
 use super::coordinators::Coordinators;
 use crate::coordinators::MarkerWriter;
+use crate::coordinators::SHARE_STATE_TOPIC;
 use crate::host::peers::{Channel, FetcherId, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::metadata::image::ImageView;
 use crate::partitions::Truncation;
@@ -136,6 +137,9 @@ impl ReplicaManager {
     pub fn update_coordinators(&self, wakes: &mut Wakes) {
         self.coordinators.follow(&self.partitions, wakes);
         self.shares.follow(&self.partitions, &|| self.common.now(), wakes);
+        if self.common.image.get().topic(SHARE_STATE_TOPIC).is_some() {
+            self.shares.note_image(self.common.host.clock.mono());
+        }
     }
 
     pub fn marker_writer(&self, now: Now) -> MarkerWriter<'_> {

@@ -59,6 +59,15 @@ impl ShareCoordinators {
         hosted.ask(&context.0, |shard, id, limits, now| shard.decide(id, key, request, limits, now))
     }
 
+    /// The share partitions of the loaded shards that have a start offset, each with its state epoch and its origin.
+    pub fn started(&self) -> Vec<(SharePartitionKey, (i32, i64))> {
+        let mut all = Vec::new();
+        for hosted in self.runtime.all() {
+            let _ = hosted.read(|shard| all.extend(shard.started().map(|(key, state)| (key.clone(), state))));
+        }
+        all
+    }
+
     /// Follows a new image, which the partitions have applied.
     pub fn follow(&self, image: &ImageCell, partitions: &Partitions, wakes: &mut Wakes) {
         self.runtime.follow(image, partitions, wakes);

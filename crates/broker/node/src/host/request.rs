@@ -1,7 +1,7 @@
 //! The connection of a client, and the context of one request.
 
 use core::net::IpAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use klamm_base::owned::{Mutex, RwLock};
@@ -64,6 +64,8 @@ pub struct Connection {
     pub(crate) is_own: bool,
     /// Identifies the connection among those that have opened share sessions; 0 before.
     pub(crate) share_number: AtomicU64,
+    /// The time of the locks that the client has last acquired in a share session; 0 before.
+    pub(crate) share_lock_ms: AtomicU32,
     pub(crate) produce_order: ProduceOrder,
     fetches_many: AtomicBool,
     is_of_follower: AtomicBool,
@@ -93,12 +95,18 @@ impl Connection {
             is_forwarded: false,
             is_own: false,
             share_number: AtomicU64::new(0),
+            share_lock_ms: AtomicU32::new(0),
             produce_order: ProduceOrder::default(),
             fetches_many: AtomicBool::new(false),
             is_of_follower: AtomicBool::new(false),
             fetch_wait: Mutex::default(),
             heartbeat: AtomicU64::new(0),
         }
+    }
+
+    /// The host does not close the connection as idle within this time, because that would end its locks.
+    pub fn share_lock_ms(&self) -> u32 {
+        self.share_lock_ms.load(Ordering::Relaxed)
     }
 
     /// A connection whose client has to authenticate itself before it may send other requests.

@@ -161,7 +161,7 @@ impl Node {
             scrubbed: self.scrubber.counts(),
             groups: broker.coordinators.groups.metrics(groups_max),
             transactions: broker.coordinators.transactions.metrics(),
-            shares: broker.replicas.shares.metrics(groups_max),
+            shares: broker.replicas.shares.metrics(groups_max, broker.common.host.clock.wall_ms()),
             share_coordinators: broker.coordinators.shares.metrics(),
             tiering: remote_metrics::collect(&broker.replicas),
         }

@@ -27,6 +27,7 @@ impl Node {
     /// and then calls [`Node::stop`].
     pub fn begin_controlled_shutdown(&self, now: Now) {
         self.lifecycle.lock().begin_controlled_shutdown(now.mono);
+        self.broker.replicas.shares.begin_stop();
         self.heartbeat_at_once();
     }
 

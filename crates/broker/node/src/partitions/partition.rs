@@ -129,6 +129,8 @@ pub struct Counters {
     pub fetch_requests: AtomicU64,
     pub failed_produce_requests: AtomicU64,
     pub failed_fetch_requests: AtomicU64,
+    /// Segments that compaction has replaced.
+    pub compactions: AtomicU64,
 }
 
 impl Counters {

@@ -253,6 +253,7 @@ impl<S: Service> Connection<S> {
             unfinished: self.receive.unfinished(),
             is_held_back: self.memory_use.wants.get().is_some(),
             has_remote_records: self.outgoing.has_remote_records(),
+            lock_time: Duration::from_millis(self.peer.connection.share_lock_ms().into()),
         };
         self.times.poll(&self.limits, moment, cx)
     }

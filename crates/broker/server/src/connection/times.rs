@@ -31,6 +31,8 @@ pub struct Moment {
     pub is_held_back: bool,
     /// Whether unsent responses have records from remote storage.
     pub has_remote_records: bool,
+    /// The time for which the client may work on records that it has locked. Closing the connection would end the locks.
+    pub lock_time: Duration,
 }
 
 pub struct Times {
@@ -180,7 +182,7 @@ impl Times {
             ),
             (self.unsent_since.map(|since| since + limits.send_stall_max), End::NotRead),
             (self.unsent_since.map(|since| remote_since(since) + REMOTE_STALL_MAX), End::RemoteNotRead),
-            (Some(self.last_active + limits.idle_max), End::Idle),
+            (Some(self.last_active + limits.idle_max.max(moment.lock_time)), End::Idle),
         ];
         let mut next = self.muted_until;
         for (at, end) in ends {

@@ -9,26 +9,43 @@ use super::text::{Family, Text};
 /// Name, help and value of a metric of each share partition.
 type OfPartition = (&'static str, &'static str, fn(&ShareMetrics) -> i64);
 
-const GAUGES: [OfPartition; 2] = [
+const GAUGES: [OfPartition; 6] = [
+    ("klamm_share_records_waiting", "Unfinished records that are neither locked nor dead.", |it| {
+        it.counts.waiting
+    }),
+    ("klamm_share_records_due", "Records that wait only for a consumer.", |it| it.counts.due),
     (
-        "klamm_share_records_waiting",
-        "Unfinished records that the leader has read and that are not locked.",
-        |it| it.counts.waiting,
+        "klamm_share_records_scheduled",
+        "Records that wait for their time, or for the end of a back-off.",
+        |it| it.counts.scheduled,
     ),
+    ("klamm_share_records_held", "Records without a valid time, which wait for an operator.", |it| {
+        it.counts.held
+    }),
     ("klamm_share_records_locked", "Records that members of the share group have acquired.", |it| {
         it.counts.locked
     }),
-];
-const COUNTERS: [OfPartition; 3] = [
-    ("klamm_share_records_dead", "Records that were rejected or have reached the delivery limit.", |it| {
-        it.counts.dead
+    ("klamm_share_dead_letters_pending", "Dead records whose letters are not written yet.", |it| {
+        it.counts.pending_dead
     }),
-    ("klamm_share_records_expired", "Waiting records that retention or compaction has removed.", |it| {
+];
+const COUNTERS: [OfPartition; 4] = [
+    (
+        "klamm_share_records_dead",
+        "Records that were rejected, have failed too often, or whose time is not kept.",
+        |it| it.counts.dead,
+    ),
+    ("klamm_share_records_expired", "Unfinished records that were removed from the log.", |it| {
         it.counts.expired
     }),
     ("klamm_share_invalid_headers", "Records with an invalid header klamm.deliver.at.", |it| {
-        it.counts.invalid_headers
+        it.counts.flawed.invalid_headers
     }),
+    (
+        "klamm_share_late_schedules",
+        "Records whose time is beyond the retention or klamm.share.delay.max.ms.",
+        |it| it.counts.flawed.late_schedules,
+    ),
 ];
 
 pub fn write(text: &mut Text, metrics: &NodeMetrics) {
@@ -60,6 +77,9 @@ pub fn write(text: &mut Text, metrics: &NodeMetrics) {
         let mut family = text.counter(name, help);
         shares.partitions.iter().for_each(|share| add(&mut family, share, None, value(share)));
     }
+    let help = "Time for which the oldest due record has waited for a consumer; 0 without one.";
+    let mut family = text.gauge("klamm_share_oldest_due_age_seconds", help);
+    shares.partitions.iter().for_each(|share| add(&mut family, share, None, share.oldest_due_age_ms / 1_000));
     let help = "The oldest unfinished offset, while a limit keeps later records from being delivered.";
     let mut family = text.gauge("klamm_share_blocked_offset", help);
     for share in &shares.partitions {

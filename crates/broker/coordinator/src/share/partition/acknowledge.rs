@@ -2,9 +2,11 @@
 
 use klamm_base::{ErrorCode, Now};
 
-use super::flights::{Flight, Outcome, Status};
-use super::index::backoff_ms;
-use super::{AT_ONCE_MS, SharePartition};
+use super::SharePartition;
+use super::dead::DeadCause;
+use super::due::backoff_ms;
+use super::flights::{Flight, Outcome, Status, Tie};
+use crate::share::holds::Hold;
 use crate::share::ranges::{ACKNOWLEDGED, ARCHIVED, ARCHIVING, AVAILABLE, StateRange};
 use crate::share::shard::contract::StateRefusal;
 
@@ -29,11 +31,13 @@ pub struct Acknowledgement {
     pub kind: i8,
 }
 
-/// Why records are not delivered again although no member has accepted them.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum DeadCause {
-    Rejected,
-    DeliveryLimit,
+/// How a session has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SessionEnd {
+    /// The member has closed it, and gives back records that it may not even have looked at.
+    Closed,
+    /// Its connection has ended. One of the records may have crashed the member.
+    Disconnected,
 }
 
 impl Acknowledgement {
@@ -87,7 +91,9 @@ impl SharePartition {
         // unless the previous batch only renews its lock.
         let mut unlocked_below = i64::MIN;
         // Offsets below the start are finished, or no longer in the log.
-        for acknowledgement in all.iter().filter(|acknowledgement| acknowledgement.last >= self.start) {
+        for acknowledgement in
+            all.iter().filter(|acknowledgement| acknowledgement.last >= self.first_in_log())
+        {
             self.check_acknowledgement(member_id, acknowledgement, unlocked_below)?;
             let keeps_lock = acknowledgement.kind == RENEW;
             unlocked_below = if keeps_lock { acknowledgement.last } else { acknowledgement.last + 1 };
@@ -100,10 +106,14 @@ impl SharePartition {
         Ok(())
     }
 
-    /// Releases all records of a member whose session has ended. They get no back-off.
-    pub fn release_member(&mut self, member_id: &str) {
+    /// Releases all records of a member whose session has ended. Only a lost connection gives them a back-off.
+    pub fn release_member(&mut self, member_id: &str, end: SessionEnd, now: Now) {
         for flight in self.flights.take_acquired(member_id, 0, i64::MAX) {
-            self.release(flight, AT_ONCE_MS);
+            let due_ms = flight.due_ms;
+            match end {
+                SessionEnd::Closed => self.release(flight, due_ms),
+                SessionEnd::Disconnected => self.apply(flight, RELEASE, now),
+            }
         }
     }
 
@@ -113,7 +123,12 @@ impl SharePartition {
             return;
         }
         for flight in self.flights.take_expired(now.mono) {
-            self.apply(flight, RELEASE, now);
+            // The member of an earlier leader had no way to acknowledge the records, so they have not failed.
+            if flight.lock().is_some_and(|lock| lock.tie == Tie::LostLeader) {
+                self.unlock(flight);
+            } else {
+                self.apply(flight, RELEASE, now);
+            }
         }
     }
 
@@ -135,12 +150,12 @@ impl SharePartition {
                 "The offsets are past the acquired records.",
             ));
         }
-        let mut offset = acknowledgement.first.max(self.start);
+        let mut offset = acknowledgement.first.max(self.first_in_log());
         while offset <= acknowledgement.last {
             let next = self.flights.at_or_after(offset);
             match next.filter(|flight| flight.first <= offset && unlocked_below <= offset) {
                 Some(flight) if flight.is_acquired_by(member_id) => offset = flight.last + 1,
-                Some(Flight { status: Status::Acquired { .. }, .. }) => {
+                Some(Flight { status: Status::Acquired(_), .. }) => {
                     return invalid("Another member has acquired the records.");
                 }
                 _ => return invalid("The records are not acquired; their lock may have expired."),
@@ -153,7 +168,7 @@ impl SharePartition {
     }
 
     /// Applies an acknowledgement to a flight that the caller has taken out of `flights`.
-    fn apply(&mut self, mut flight: Flight, kind: i8, now: Now) {
+    pub(super) fn apply(&mut self, flight: Flight, kind: i8, now: Now) {
         match kind {
             GAP => self.end_flight(flight, ARCHIVED, Outcome::Finished),
             ACCEPT => self.end_flight(flight, ACKNOWLEDGED, Outcome::Finished),
@@ -164,18 +179,25 @@ impl SharePartition {
                 self.release(flight, now.wall_ms.saturating_add(wait_ms));
             }
             // Only RENEW is left.
-            _ => {
-                if let Status::Acquired { until, .. } = &mut flight.status {
-                    *until = now.mono.plus_ms(self.config.lock_duration_ms.into());
-                }
-                self.flights.insert(flight);
+            _ => self.renew(flight, self.config.lock_duration_ms.into(), now),
+        }
+    }
+
+    /// Lets the lock of a flight that the caller has taken out of `flights` end in `ms`.
+    pub(super) fn renew(&mut self, mut flight: Flight, ms: i64, now: Now) {
+        if let Status::Acquired(lock) = &mut flight.status {
+            lock.until = now.mono.plus_ms(ms);
+            // The member has shown that it can still acknowledge the records.
+            if lock.tie.is_orphaned() {
+                lock.tie = Tie::Session;
             }
         }
+        self.store_lock(flight, now);
     }
 
     /// Makes records available from the time `from_ms` on, unless they have reached the delivery limit
     /// (invariant 47).
-    fn release(&mut self, flight: Flight, from_ms: i64) {
+    pub(super) fn release(&mut self, flight: Flight, from_ms: i64) {
         if flight.count < self.config.delivery_limit {
             self.end_flight(flight, AVAILABLE, Outcome::Available { from_ms });
         } else {
@@ -185,10 +207,9 @@ impl SharePartition {
 
     /// Ends the deliveries of records. They go to the dead-letter topic if the group has one.
     fn give_up(&mut self, flight: Flight, cause: DeadCause) {
-        let is_rejected = cause == DeadCause::Rejected;
         self.totals.dead += flight.size();
         match self.config.dead_letter_topic {
-            Some(_) => self.end_flight(flight, ARCHIVING, Outcome::Dead { is_rejected }),
+            Some(_) => self.end_flight(flight, ARCHIVING, Outcome::Dead(cause)),
             None => self.end_flight(flight, ARCHIVED, Outcome::Finished),
         }
     }
@@ -202,6 +223,11 @@ impl SharePartition {
             flight.last
         );
         self.store(StateRange { first: flight.first, last: flight.last, state, count: flight.count });
+        if let Outcome::Available { from_ms } = outcome
+            && self.has_index()
+        {
+            self.store_hold(Hold { first: flight.first, last: flight.last, until_ms: from_ms, lock: None });
+        }
         let status = Status::Storing { write: self.last_write(), outcome };
         self.flights.insert(Flight { status, ..flight });
     }

@@ -1,9 +1,11 @@
-//! Offsets that are in flight: acquired, being stored, or on their way to the dead-letter topic.
+//! Offsets that are in flight: acquired, or being stored.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::Mono;
+
+use super::dead::DeadCause;
 
 /// Offsets from `first` to `last` that are in flight together.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,17 +14,48 @@ pub struct Flight {
     pub last: i64,
     /// Number of deliveries, including the present one.
     pub count: i16,
+    /// Since when the records were due, so that they keep their place if the lock is undone.
+    pub due_ms: i64,
     pub status: Status,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Status {
-    /// A member has locked the offsets.
-    Acquired { member_id: Arc<str>, until: Mono },
+    Acquired(Lock),
     /// The outcome takes effect when the write with this number is committed.
-    Storing { write: u64, outcome: Outcome },
-    /// The records wait to be written to the dead-letter topic.
-    Dead { is_rejected: bool },
+    Storing {
+        write: u64,
+        outcome: Outcome,
+    },
+    /// The caller is about to give the offsets an outcome. No flight in [`Flights`] has this status.
+    Unlocked,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lock {
+    pub member_id: Arc<str>,
+    pub until: Mono,
+    pub tie: Tie,
+    /// When the lock is stored at the latest; `Mono::NEVER` if it is in a write already.
+    pub stored_at: Mono,
+}
+
+/// What a lock belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tie {
+    Session,
+    /// Only its holder, who has no session.
+    Lease,
+    /// A session that its member has replaced.
+    LostSession,
+    /// A session at an earlier leader.
+    LostLeader,
+}
+
+impl Tie {
+    pub fn is_orphaned(self) -> bool {
+        matches!(self, Tie::LostSession | Tie::LostLeader)
+    }
 }
 
 /// What becomes of offsets when their new state is stored.
@@ -33,19 +66,37 @@ pub enum Outcome {
     Available {
         from_ms: i64,
     },
-    Dead {
-        is_rejected: bool,
-    },
+    Dead(DeadCause),
 }
 
 impl Flight {
+    pub fn unlocked(first: i64, last: i64, count: i16) -> Flight {
+        Flight { first, last, count, due_ms: 0, status: Status::Unlocked }
+    }
+
     /// Number of offsets.
     pub fn size(&self) -> i64 {
         self.last - self.first + 1
     }
 
-    pub fn is_acquired_by(&self, member: &str) -> bool {
-        matches!(&self.status, Status::Acquired { member_id, .. } if **member_id == *member)
+    pub fn lock(&self) -> Option<&Lock> {
+        match &self.status {
+            Status::Acquired(lock) => Some(lock),
+            Status::Storing { .. } | Status::Unlocked => None,
+        }
+    }
+
+    pub fn is_acquired_by(&self, member_id: &str) -> bool {
+        self.lock().is_some_and(|lock| *lock.member_id == *member_id)
+    }
+
+    pub fn is_locked_as(&self, member_id: &str, tie: Tie) -> bool {
+        self.lock().is_some_and(|lock| lock.tie == tie && *lock.member_id == *member_id)
+    }
+
+    /// Whether the offsets are finished when their write is committed.
+    pub fn is_finishing(&self) -> bool {
+        matches!(self.status, Status::Storing { outcome: Outcome::Finished, .. })
     }
 }
 
@@ -57,17 +108,24 @@ pub struct Flights {
     by_last: BTreeMap<i64, Flight>,
     /// Number of offsets in all flights.
     offsets: i64,
-    /// Number of offsets that are acquired.
+    /// Numbers of the offsets that are acquired, that have an orphaned lock, and that are finishing.
     acquired: i64,
-    /// Number of offsets that wait for the dead-letter topic.
-    dead: i64,
+    orphaned: i64,
+    finishing: i64,
     /// No lock expires earlier.
     next_expiry: Mono,
 }
 
 impl Default for Flights {
     fn default() -> Flights {
-        Flights { by_last: BTreeMap::new(), offsets: 0, acquired: 0, dead: 0, next_expiry: Mono::NEVER }
+        Flights {
+            by_last: BTreeMap::new(),
+            offsets: 0,
+            acquired: 0,
+            orphaned: 0,
+            finishing: 0,
+            next_expiry: Mono::NEVER,
+        }
     }
 }
 
@@ -80,8 +138,12 @@ impl Flights {
         self.acquired
     }
 
-    pub fn has_dead(&self) -> bool {
-        self.dead > 0
+    pub fn finishing(&self) -> i64 {
+        self.finishing
+    }
+
+    pub fn has_orphans(&self) -> bool {
+        self.orphaned > 0
     }
 
     pub fn next_expiry(&self) -> Mono {
@@ -99,8 +161,8 @@ impl Flights {
 
     pub fn insert(&mut self, flight: Flight) {
         self.tally(&flight, 1);
-        if let Status::Acquired { until, .. } = flight.status {
-            self.next_expiry = self.next_expiry.min(until);
+        if let Some(lock) = flight.lock() {
+            self.next_expiry = self.next_expiry.min(lock.until);
         }
         self.by_last.insert(flight.last, flight);
     }
@@ -112,10 +174,7 @@ impl Flights {
 
     /// Removes and returns the locks that have expired.
     pub fn take_expired(&mut self, now: Mono) -> Vec<Flight> {
-        let until = |flight: &Flight| match flight.status {
-            Status::Acquired { until, .. } => until,
-            _ => Mono::NEVER,
-        };
+        let until = |flight: &Flight| flight.lock().map_or(Mono::NEVER, |lock| lock.until);
         let expired = self.take(0, i64::MAX, &|flight| until(flight) <= now);
         self.next_expiry = self.iter().map(until).min().unwrap_or(Mono::NEVER);
         expired
@@ -144,11 +203,15 @@ impl Flights {
 
     /// Adds the offsets of a flight to the counts if `sign` is 1, and subtracts them if it is -1.
     fn tally(&mut self, flight: &Flight, sign: i64) {
-        self.offsets += sign * flight.size();
-        match flight.status {
-            Status::Acquired { .. } => self.acquired += sign * flight.size(),
-            Status::Dead { .. } => self.dead += sign * flight.size(),
-            Status::Storing { .. } => {}
+        let change = sign * flight.size();
+        self.offsets += change;
+        if let Some(lock) = flight.lock() {
+            self.acquired += change;
+            if lock.tie.is_orphaned() {
+                self.orphaned += change;
+            }
+        } else if flight.is_finishing() {
+            self.finishing += change;
         }
     }
 }

@@ -2,48 +2,21 @@
 //! order.
 //!
 //! A record is in one of three places: in a [`Run`], where it waits for its time or a consumer; among the
-//! `successors`, where it waits for an earlier record with its key; or in flight.
+//! `successors`, where it waits for an earlier record with its key; or in flight, which includes dead records.
 //!
 //! The oldest unfinished record of a key is its *head*, and the later ones are its *successors*. Only a head
 //! gets into a run, so no record is acquired while an earlier one with its key is unfinished (invariant 47).
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_settings::QueueConfig;
-use twox_hash::XxHash3_64;
+use super::runs::{FIRST_KEY, Run, Runs};
+use super::scanning::Scanned;
+use crate::share::holds::Hold;
 
-/// The header with the time at which a record is due.
-pub const DELIVER_AT: &[u8] = b"klamm.deliver.at";
-
-/// Memory of each kind of entry, with the unused part of its chunk.
-const RUN_BYTES: usize = 24;
-const HEAD_BYTES: usize = 36;
-const SUCCESSOR_BYTES: usize = 36;
-
-/// A due time has 48 bits, which last until the year 10889.
-const DUE_MAX: i64 = (1 << 48) - 1;
-/// Maximum number of offsets in a run.
-const RUN_MAX: i64 = u16::MAX as i64;
-
-/// Consecutive offsets of the log, as the leader has read them ahead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Scanned {
-    pub first: i64,
-    pub last: i64,
-    /// In milliseconds since 1970.
-    pub due_ms: i64,
-    /// [`key_hash`] of a single record, if the group has an order and the record has a key.
-    pub key: Option<u64>,
-}
-
-/// The result of [`due_time`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DueTime {
-    /// In milliseconds since 1970; `None` if the record has no delay.
-    pub at_ms: Option<i64>,
-    /// The header [`DELIVER_AT`] is not a number, and was ignored.
-    pub has_invalid_header: bool,
-}
+/// Memory of each kind of entry, with the unused part of its node.
+const SKIPPED_BYTES: usize = 32;
+const HEAD_BYTES: usize = 44;
+const SUCCESSOR_BYTES: usize = 52;
 
 /// Whether records were delivered before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,82 +25,9 @@ pub(super) enum Attempt {
     Retry,
 }
 
-pub fn key_hash(key: &[u8]) -> u64 {
-    XxHash3_64::oneshot(key)
-}
-
-/// When a record is due: at the time in its `header` or after the delay of the group, whichever is later, but
-/// after the maximum delay at the latest.
-pub fn due_time(config: &QueueConfig, timestamp: i64, header: Option<&[u8]>) -> DueTime {
-    let scheduled = header.and_then(parse_decimal);
-    let delayed = (config.delay_ms > 0).then(|| timestamp.saturating_add(config.delay_ms));
-    let latest = timestamp.saturating_add(config.delay_max_ms);
-    // `None` is less than any time.
-    let at_ms = scheduled.max(delayed).map(|due| due.min(latest));
-    DueTime { at_ms, has_invalid_header: header.is_some() && scheduled.is_none() }
-}
-
-/// Accepts only digits. A number that is too large becomes `i64::MAX`.
-fn parse_decimal(text: &[u8]) -> Option<i64> {
-    if text.is_empty() || !text.iter().all(u8::is_ascii_digit) {
-        return None;
-    }
-    let mut number: i64 = 0;
-    for digit in text {
-        number = number.saturating_mul(10).saturating_add(i64::from(digit - b'0'));
-    }
-    Some(number)
-}
-
-/// The wait after this number of deliveries, which doubles with each one. Up to a fifth is added as jitter,
-/// which differs from offset to offset.
-pub(super) fn backoff_ms(config: &QueueConfig, deliveries: i16, offset: i64) -> i64 {
-    let doublings = (deliveries - 1).clamp(0, 62);
-    let wait = config.backoff_ms.saturating_mul(1 << doublings).min(config.backoff_max_ms);
-    let seed = offset.wrapping_add(i64::from(deliveries) << 48);
-    let jitter = key_hash(&seed.to_le_bytes()) % (wait.unsigned_abs() / 5 + 1);
-    wait.saturating_add(jitter as i64).min(config.backoff_max_ms)
-}
-
-/// Consecutive offsets with one due time, in 16 bytes. Runs are ordered by that time, then by offset.
-///
-/// The numbers are split into small parts, so that the struct has no padding. The highest part of each number
-/// comes first, so that the derived order is that of the numbers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Run {
-    due_high: u32,
-    due_low: u16,
-    first: [u16; 4],
-    size: u16,
-}
-
-impl Run {
-    fn new(due_ms: i64, first: i64, size: i64) -> Run {
-        let due = due_ms.clamp(0, DUE_MAX);
-        let part = |shift: u32| (first >> shift) as u16;
-        let due_high = (due >> 16) as u32;
-        let due_low = due as u16;
-        Run { due_high, due_low, first: [48, 32, 16, 0].map(part), size: size as u16 }
-    }
-
-    pub fn due_ms(&self) -> i64 {
-        i64::from(self.due_high) << 16 | i64::from(self.due_low)
-    }
-
-    pub fn first(&self) -> i64 {
-        self.first.iter().fold(0, |high, part| high << 16 | i64::from(*part))
-    }
-
-    pub fn last(&self) -> i64 {
-        self.first() + i64::from(self.size) - 1
-    }
-
-    /// One run for both, if `next` continues this one with the same due time and the sum is not too large.
-    fn joined_with(self, next: Run) -> Option<Run> {
-        if self.due_ms() != next.due_ms() || self.last() + 1 != next.first() {
-            return None;
-        }
-        Some(Run { size: self.size.checked_add(next.size)?, ..self })
+impl Attempt {
+    pub fn after(deliveries: i16) -> Attempt {
+        if deliveries > 0 { Attempt::Retry } else { Attempt::First }
     }
 }
 
@@ -138,21 +38,15 @@ struct Successor {
     attempt: Attempt,
 }
 
-/// The argument and the result of a call of [`Index::new_run_at`].
-#[derive(Clone, Copy, Debug)]
-struct Search {
-    offset: i64,
-    run: Option<Run>,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Index {
-    /// The log was read up to this offset.
+    /// The log was read from the first offset up to the second one.
+    begin: i64,
     end: i64,
     /// Records that were never delivered.
-    new: BTreeSet<Run>,
+    pub new: Runs,
     /// Records that were released.
-    retries: BTreeSet<Run>,
+    pub retries: Runs,
     /// Number of unfinished records.
     records: i64,
     /// The hash of each head's key, by the offset of the head.
@@ -162,51 +56,29 @@ pub(super) struct Index {
     /// The key of this map is the hash of the record's key, and then its offset.
     successors: BTreeMap<(u64, i64), Successor>,
     /// The hashes of the successors that are in flight, by offset. They were acquired before the index was
-    /// built.
+    /// built, are dead, or are being changed by an operator.
     successors_in_flight: BTreeMap<i64, u64>,
-    /// The due times of the records that are in flight although they are not due, by offset. They were
+    /// The due times of the records that are locked although they are not due, by offset. They were
     /// acquired with other settings, or before the clock was set back.
     not_due: BTreeMap<i64, u64>,
     /// Ranges of offsets without a record for consumers. The map leads from the last offset of a range to its
     /// first one. They are stored only together with a finished neighbour, so that they add no stored range.
     skipped: BTreeMap<i64, i64>,
-    /// The back-offs of the index before this one. The map leads from the last offset of a run to its first
-    /// offset and its due time.
-    kept_backoffs: BTreeMap<i64, (i64, i64)>,
-    /// A search reads all runs, so its result is kept until the run at its offset changes.
-    last_search: Option<Search>,
+    skipped_offsets: i64,
 }
 
 impl Index {
-    pub fn new(start: i64) -> Index {
-        Index { end: start, ..Index::default() }
+    pub fn new(begin: i64) -> Index {
+        Index { begin, end: begin, ..Index::default() }
     }
 
     pub fn end(&self) -> i64 {
         self.end
     }
 
-    /// Notes that the log was read up to `end`. The kept back-offs below it have been applied, and are
-    /// removed.
+    /// Notes that the log was read up to `end`.
     pub fn set_end(&mut self, end: i64) {
         self.end = end;
-        while self.kept_backoffs.first_key_value().is_some_and(|(last, _)| *last < end) {
-            self.kept_backoffs.pop_first();
-        }
-    }
-
-    /// Lets the back-offs of an earlier index continue, when their records are read again.
-    pub fn keep_backoffs_of(&mut self, earlier: &Index) {
-        self.kept_backoffs.clone_from(&earlier.kept_backoffs);
-        for run in earlier.retries.iter() {
-            self.kept_backoffs.insert(run.last(), (run.first(), run.due_ms()));
-        }
-    }
-
-    /// The last offset and the due time of the kept back-off that contains `offset`.
-    pub fn kept_backoff(&self, offset: i64) -> Option<(i64, i64)> {
-        let (last, (first, due_ms)) = self.kept_backoffs.range(offset..).next()?;
-        (*first <= offset).then_some((*last, *due_ms))
     }
 
     /// Number of unfinished records, including those in flight.
@@ -215,47 +87,51 @@ impl Index {
     }
 
     pub fn bytes(&self) -> usize {
-        let runs = self.new.len() + self.retries.len() + self.skipped.len() + self.kept_backoffs.len();
-        RUN_BYTES * runs + HEAD_BYTES * self.heads.len() + SUCCESSOR_BYTES * self.successors.len()
+        let keys = HEAD_BYTES * self.heads.len() + SUCCESSOR_BYTES * self.successors.len();
+        self.new.bytes() + self.retries.bytes() + SKIPPED_BYTES * self.skipped.len() + keys
     }
 
-    /// The run that is due first among the records that were never delivered.
-    pub fn first_new(&self) -> Option<Run> {
-        self.new.first().copied()
+    /// The offsets and due times of the records that wait for an earlier one with their key.
+    pub fn waiting_successors(&self) -> impl Iterator<Item = (i64, i64)> {
+        let all = self.successors.iter().map(|((_, offset), successor)| (*offset, successor.due_ms));
+        all.filter(|(offset, _)| !self.successors_in_flight.contains_key(offset))
     }
 
-    /// The run that is due first among the records that were delivered before.
-    pub fn first_retry(&self) -> Option<Run> {
-        self.retries.first().copied()
-    }
-
-    /// The run that begins at `offset`, among the records that were never delivered.
-    pub fn new_run_at(&mut self, offset: i64) -> Option<Run> {
-        if let Some(search) = self.last_search
-            && search.offset == offset
-        {
-            return search.run;
-        }
-        let run = self.new.iter().find(|run| run.first() == offset).copied();
-        self.last_search = Some(Search { offset, run });
-        run
-    }
-
-    pub fn runs(&self) -> impl Iterator<Item = &Run> {
-        self.new.iter().chain(self.retries.iter())
+    /// The running back-offs, for the index that replaces this one.
+    pub fn backoffs(&self) -> impl Iterator<Item = Hold> {
+        let hold = |first, last, until_ms| Hold { first, last, until_ms, lock: None };
+        let runs =
+            self.retries.iter_from(FIRST_KEY).map(move |run| hold(run.first(), run.last(), run.due_ms()));
+        let successors = self.successors.iter().filter(|(_, successor)| successor.attempt == Attempt::Retry);
+        runs.chain(successors.map(move |((_, offset), successor)| hold(*offset, *offset, successor.due_ms)))
     }
 
     /// Takes the offsets of a run up to `last`, because they are acquired. The rest of the run stays.
     pub fn take(&mut self, run: Run, last: i64) {
-        let was_new = self.new.remove(&run);
-        let was_retry = !was_new && self.retries.remove(&run);
-        if let Some(search) = &mut self.last_search
-            && search.offset == run.first()
-        {
-            search.run = None;
+        let runs = if self.new.remove(run) {
+            &mut self.new
+        } else {
+            self.retries.remove(run);
+            &mut self.retries
+        };
+        runs.insert(last + 1, run.last(), run.due_ms());
+    }
+
+    /// Takes waiting records whether or not they are due, and forgets their times. They are in flight afterwards.
+    /// `ranges` has ascending pairs of a first and a last offset. This visits the whole index.
+    pub fn withdraw(&mut self, ranges: &[(i64, i64)]) {
+        if ranges.is_empty() {
+            return;
         }
-        let attempt = if was_retry { Attempt::Retry } else { Attempt::First };
-        self.insert(last + 1, run.last(), attempt, run.due_ms());
+        self.new.remove_offsets(ranges);
+        self.retries.remove_offsets(ranges);
+        for (&(key, offset), successor) in &mut self.successors {
+            let earlier_count = ranges.partition_point(|(_, last)| *last < offset);
+            if ranges.get(earlier_count).is_some_and(|(first, _)| *first <= offset) {
+                successor.due_ms = 0;
+                self.successors_in_flight.insert(offset, key);
+            }
+        }
     }
 
     /// Adds records that were read ahead and are available.
@@ -266,7 +142,7 @@ impl Index {
         {
             self.successors.insert((key, records.first), Successor { due_ms: records.due_ms, attempt });
         } else {
-            self.insert(records.first, records.last, attempt, records.due_ms);
+            self.runs_of(attempt).insert(records.first, records.last, records.due_ms);
         }
     }
 
@@ -300,19 +176,19 @@ impl Index {
         // A successor gets into no run, because it must wait for the head of its key.
         for (offset, key) in take_range(&mut self.successors_in_flight, first, last) {
             if let Some(successor) = self.successors.get_mut(&(key, offset)) {
-                successor.due_ms = successor.due_ms.max(due_ms);
+                *successor = Successor { due_ms: successor.due_ms.max(due_ms), attempt };
             }
-            self.insert(first, offset - 1, attempt, due_ms);
+            self.runs_of(attempt).insert(first, offset - 1, due_ms);
             first = offset + 1;
         }
-        self.insert(first, last, attempt, due_ms);
+        self.runs_of(attempt).insert(first, last, due_ms);
     }
 
     /// Removes records in flight that are finished. The next record of each of their keys may then be
     /// delivered.
     pub fn finish(&mut self, first: i64, last: i64) {
         let last_scanned = last.min(self.end - 1);
-        self.records -= (last_scanned - first + 1).max(0);
+        self.records -= (last_scanned - first.max(self.begin) + 1).max(0);
         take_range(&mut self.not_due, first, last);
         for (offset, key) in take_range(&mut self.successors_in_flight, first, last) {
             self.successors.remove(&(key, offset));
@@ -333,7 +209,7 @@ impl Index {
         self.heads.insert(offset, key);
         let is_in_flight = self.successors_in_flight.remove(&offset).is_some();
         if !is_in_flight {
-            self.insert(offset, offset, successor.attempt, successor.due_ms);
+            self.runs_of(successor.attempt).insert(offset, offset, successor.due_ms);
         }
     }
 
@@ -341,18 +217,29 @@ impl Index {
     pub fn add_skipped(&mut self, first: i64, last: i64) {
         let (first, last) = self.join_skipped(first, last);
         self.skipped.insert(last, first);
+        self.skipped_offsets += last - first + 1;
+    }
+
+    /// The first and the last offset of the skipped range that contains `offset`, or else of the next one.
+    pub fn skipped_at_or_after(&self, offset: i64) -> Option<(i64, i64)> {
+        self.skipped.range(offset..).next().map(|(last, first)| (*first, *last))
     }
 
     /// Extends a range by the skipped offsets next to it, and forgets these. Returns its new first and last
     /// offset.
     pub fn join_skipped(&mut self, first: i64, last: i64) -> (i64, i64) {
-        let first = self.skipped.remove(&(first - 1)).unwrap_or(first);
-        let last = match self.skipped.range(last + 1..).next() {
-            Some((&next_last, &next_first)) if next_first == last + 1 => next_last,
+        let joined_first = self.skipped.remove(&(first - 1)).unwrap_or(first);
+        let joined_last = match self.skipped_at_or_after(last + 1) {
+            Some((next_first, next_last)) if next_first == last + 1 => next_last,
             _ => last,
         };
-        self.skipped.remove(&last);
-        (first, last)
+        self.skipped.remove(&joined_last);
+        self.skipped_offsets -= (first - joined_first) + (joined_last - last);
+        (joined_first, joined_last)
+    }
+
+    pub fn skipped_offsets(&self) -> i64 {
+        self.skipped_offsets
     }
 
     /// Number of skipped offsets below `end`.
@@ -369,27 +256,10 @@ impl Index {
         is_free
     }
 
-    /// Adds the offsets from `first` to `last` as runs. Does nothing if `first` is greater than `last`.
-    fn insert(&mut self, mut first: i64, last: i64, attempt: Attempt, due_ms: i64) {
-        if self.last_search.is_some_and(|search| (first..=last).contains(&search.offset)) {
-            self.last_search = None;
-        }
-        let runs = match attempt {
+    fn runs_of(&mut self, attempt: Attempt) -> &mut Runs {
+        match attempt {
             Attempt::First => &mut self.new,
             Attempt::Retry => &mut self.retries,
-        };
-        while first <= last {
-            let mut run = Run::new(due_ms, first, (last - first + 1).min(RUN_MAX));
-            first = run.last() + 1;
-            // Records with keys arrive one by one, and would otherwise need a run each.
-            if let Some(joined) = runs.last().and_then(|previous| previous.joined_with(run)) {
-                runs.pop_last();
-                if self.last_search.is_some_and(|search| search.offset == joined.first()) {
-                    self.last_search = None;
-                }
-                run = joined;
-            }
-            runs.insert(run);
         }
     }
 }

@@ -6,42 +6,58 @@
 //! available   acquired by a member                         -              (acquired at once)
 //! acquired    the response is not sent                     -              (available at once)
 //! acquired    accepted                                     ACKNOWLEDGED   finished
-//! acquired    released, lock expired, session closed       AVAILABLE      available, or waiting with a back-off
+//! acquired    released, lock expired, session ended        AVAILABLE      available, or waiting with a back-off
 //! acquired    the same at the delivery limit; rejected     ARCHIVED       finished
 //!             ... with a dead-letter topic                 ARCHIVING      dead
+//! available   its time is not kept, dead-letter topic      ARCHIVING      dead
+//! available   cancelled                                    ARCHIVED       finished
 //! dead        written to the dead-letter topic             ARCHIVED       finished
-//! any         aborted, or no longer in the log             ARCHIVED       (finished at once)
+//! not dead    aborted, or no longer in the log             ARCHIVED       (finished at once)
 //! ```
 //! Nothing is rolled back, because a write that has failed may have been committed. When a write fails for
 //! good, the leader drops the share partition and loads it again. These transitions keep invariant 47.
 //!
-//! - `flights`: the offsets that are acquired, being stored or dead
-//! - `acknowledge`: how locks end
+//! - `flights`: the offsets that are acquired or being stored; `dead`: those that wait for their letters
+//! - `acknowledge`: how locks end; `locks`: how they outlast sessions and leaders; `actions`: changes without a session
 //! - `writes`: how changes reach the share coordinator
 //! - `window`: chooses records in the order of the log, as Kafka does
-//! - `queue`: chooses records by due time and key, with an `index` of the waiting records
+//! - `queue`: chooses records by their `due` time and their key
+//! - `index`: the waiting records for that, in `runs`; `scanning`: fills it
+//! - `retention`: records that have left the log
+//! - `counts`: numbers and lists for operators
 
 mod acknowledge;
+mod actions;
 mod check;
+mod counts;
+mod dead;
+mod due;
 mod flights;
 mod index;
+mod locks;
 mod queue;
+mod retention;
+mod runs;
+mod scanning;
 mod window;
 mod writes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use klamm_base::{Mono, Now};
-use klamm_settings::ShareGroupConfig;
+use klamm_settings::{QueueConfig, ShareGroupConfig};
 
-pub use self::acknowledge::{Acknowledgement, acknowledgement_type};
-use self::flights::{Flight, Flights, Status};
-use self::index::{Attempt, Index};
-pub use self::index::{DELIVER_AT, DueTime, Scanned, due_time, key_hash};
-pub use self::queue::{Counts, Limit, ScanRequest};
+pub use self::acknowledge::{Acknowledgement, SessionEnd, acknowledgement_type};
+pub use self::counts::{Counts, Flawed, Limit};
+pub use self::dead::{DeadCause, DeadRange};
+pub use self::due::{DELIVER_AT, DueTime, Flaw, Horizon, due_time, key_hash};
+use self::flights::{Flight, Flights, Lock, Status, Tie};
+use self::index::Index;
+pub use self::scanning::{ScanRequest, ScanResult, Scanned};
 pub use self::window::{LogBatch, ReadPlan};
-pub use self::writes::DeadRange;
+use super::extension::{Room, Totals};
+use super::holds::Holds;
 use super::ranges::{ARCHIVING, HIGHEST_COUNT, StateRange, StateRanges};
 use super::shard::contract::ShareState;
 
@@ -50,8 +66,6 @@ const CLOCK_STEP_MS: i64 = 1_000;
 /// From this number of stored ranges on, finished offsets are stored as [`StateRange::archived`], which
 /// merges with its neighbours. A share partition with an index always stores them in that form.
 const MANY_RANGES: usize = 20_000;
-/// A due time that has always passed.
-const AT_ONCE_MS: i64 = 0;
 
 /// Offsets that a member has acquired, with the number of this delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,6 +84,8 @@ pub struct Demand {
     pub is_exact: bool,
     /// Number of records after which the acquired range is split, at the start of the next batch of the log.
     pub batch_size: i64,
+    /// The time of the locks, if they are leases. The caller has called [`SharePartition::allow_leases`] then.
+    pub lease_ms: Option<i32>,
 }
 
 /// The state of one group in one partition.
@@ -77,59 +93,75 @@ pub struct Demand {
 pub struct SharePartition {
     config: Arc<ShareGroupConfig>,
     state_epoch: i32,
+    /// What the coordinator has said about the state and about itself.
+    origin: i64,
+    room: Room,
     /// All offsets below are finished.
     start: i64,
+    /// All offsets below are finished or dead. Only a share partition without an index needs this.
+    window_start: i64,
+    /// The highest start of the log that has removed unfinished records.
+    log_start: i64,
     /// No offset from here on has been delivered or stored.
     end: i64,
     /// The ranges from `start` on that the coordinator will have when all writes are committed.
     stored: StateRanges,
     flights: Flights,
-    /// Dead records below `start`, which were removed from the log before their letters were written.
-    deleted_dead: Vec<DeadRange>,
+    /// No lock has to be stored before this time.
+    locks_stored_at: Mono,
+    dead: dead::DeadRanges,
     writes: writes::Writes,
     /// The ranges in which offsets were first acquired, so that they are delivered again in the same ranges.
     /// The map leads from the last offset of a range to its first one. It is empty if there is an index.
     batches: BTreeMap<i64, i64>,
-    /// Only groups with delays, back-off or order have an index.
+    /// Only groups with delays, back-off, order or leases have an index.
     index: Option<Box<Index>>,
-    /// Increases whenever the index is replaced, so that a new index ignores what was read for an earlier
-    /// one.
-    generation: u64,
+    scanning: scanning::Scanning,
+    gap_search: queue::GapSearch,
+    /// The back-offs of the records that the index has not read yet.
+    backoffs: Holds,
+    /// Unfinished offsets that an operator has made due.
+    advanced: BTreeSet<i64>,
     /// The reading of the clocks with the latest wall time, to notice when the wall clock is set back.
     latest: Now,
-    /// The counts that only increase. [`SharePartition::counts`] calculates the others.
-    totals: Counts,
+    totals: Totals,
+    flawed: Flawed,
 }
 
 impl SharePartition {
     /// Continues with the state that the coordinator has stored. The caller has replaced `NO_START` by an
     /// offset.
-    pub fn new(state: ShareState, config: Arc<ShareGroupConfig>) -> SharePartition {
+    pub fn new(state: ShareState, config: Arc<ShareGroupConfig>, now: Now) -> SharePartition {
         let bounded = |range: StateRange| StateRange { count: range.count.clamp(0, HIGHEST_COUNT), ..range };
         let mut stored: StateRanges = state.ranges.into_iter().map(bounded).collect();
         stored.prune(state.start);
-        let mut flights = Flights::default();
-        for range in stored.iter().filter(|range| range.state == ARCHIVING) {
-            // The cause is not stored, but below the delivery limit only a rejection makes a record dead.
-            let status = Status::Dead { is_rejected: range.count < config.delivery_limit };
-            flights.insert(Flight { first: range.first, last: range.last, count: range.count, status });
-        }
         let end = stored.iter().next_back().map_or(state.start, |range| range.last + 1);
         let mut partition = SharePartition {
             config,
             state_epoch: state.state_epoch,
+            origin: state.extra.origin,
+            room: state.extra.room,
             start: state.start,
+            window_start: state.start,
+            log_start: 0,
             end,
             stored,
-            flights,
-            deleted_dead: Vec::new(),
+            flights: Flights::default(),
+            locks_stored_at: Mono::NEVER,
+            dead: dead::DeadRanges::default(),
             writes: writes::Writes::default(),
             batches: BTreeMap::new(),
             index: None,
-            generation: 0,
-            latest: Now { mono: Mono::ZERO, wall_ms: 0 },
-            totals: Counts::default(),
+            scanning: scanning::Scanning::default(),
+            gap_search: queue::GapSearch::default(),
+            backoffs: Holds::default(),
+            advanced: state.extra.advanced.into_iter().collect(),
+            latest: now,
+            totals: state.extra.totals,
+            flawed: Flawed::default(),
         };
+        partition.load_dead();
+        partition.load_holds(state.extra.holds, now);
         partition.advance_start();
         partition.reset_index();
         partition
@@ -143,15 +175,25 @@ impl SharePartition {
         self.state_epoch
     }
 
+    pub fn has_index(&self) -> bool {
+        self.index.is_some()
+    }
+
+    /// The settings of the index; `None` if none is needed.
+    fn queue(&self) -> Option<QueueConfig> {
+        self.config.queue.or_else(|| self.totals.has_leases.then(QueueConfig::default))
+    }
+
     /// Applies the present settings of the group. Locks remain.
     pub fn set_config(&mut self, config: &Arc<ShareGroupConfig>) {
         if *self.config == **config {
             return;
         }
+        // The dead-letter topic decides what becomes of a record whose time is not kept.
+        let read_by =
+            |config: &ShareGroupConfig| (config.reads_committed, config.dead_letter_topic.is_some());
         let old = std::mem::replace(&mut self.config, config.clone());
-        let has_new_isolation = old.reads_committed != config.reads_committed;
-        let is_index_outdated = old.queue != config.queue || (config.queue.is_some() && has_new_isolation);
-        if is_index_outdated {
+        if old.queue != config.queue || (self.has_index() && read_by(&old) != read_by(config)) {
             self.reset_index();
         }
     }
@@ -176,76 +218,14 @@ impl SharePartition {
         self.start
     }
 
-    /// When [`SharePartition::expire_locks`] has something to do. May be too early, but not too late.
-    pub fn next_expiry(&self) -> Mono {
-        self.flights.next_expiry()
-    }
-
-    /// Moves the start to `log_start`, because retention or DeleteRecords has removed the records below it.
-    /// Returns whether any of them was unfinished.
-    pub fn skip_to(&mut self, log_start: i64) -> bool {
-        if log_start <= self.start {
-            return false;
-        }
-        let finished_before = self.stored.finished_offsets();
-        self.stored.prune(log_start);
-        let removed = self.flights.take(0, log_start - 1, &|_| true);
-        self.deleted_dead.extend(removed.iter().filter_map(DeadRange::from_flight));
-        if let Some(index) = &self.index {
-            // Of the removed records that the index has read, those that were still waiting have expired.
-            let scanned = index.end().min(log_start) - self.start - index.skipped_below(log_start);
-            let finished = finished_before - self.stored.finished_offsets();
-            let in_flight: i64 = removed.iter().map(Flight::size).sum();
-            self.totals.expired += (scanned - finished - in_flight).max(0);
-        }
-        self.start = log_start;
-        self.end = self.end.max(log_start);
-        self.writes.must_store_start();
-        self.advance_start();
-        if let Some(earlier) = self.index.take() {
-            self.reset_index();
-            if let Some(index) = &mut self.index {
-                index.keep_backoffs_of(&earlier);
-            }
-        }
-        true
-    }
-
-    /// Makes acquired records available again because their response was not sent. Their delivery count stays
-    /// what it was before.
-    pub fn undo(&mut self, member_id: &str, acquired: &[Acquired]) {
-        for range in acquired {
-            for flight in self.flights.take_acquired(member_id, range.first, range.last) {
-                if let Some(index) = &mut self.index {
-                    let attempt = if flight.count > 1 { Attempt::Retry } else { Attempt::First };
-                    index.put_back(flight.first, flight.last, attempt, AT_ONCE_MS);
-                }
-            }
-        }
-    }
-
-    /// Archives the offsets from `first` to `last` among those that a member has just acquired. The log has
-    /// no records for the member there: they are aborted, or compaction has removed them.
-    pub fn discard(&mut self, member_id: &str, acquired: &[Acquired], first: i64, last: i64) {
-        let overlapping = acquired.iter().filter(|range| range.first <= last && first <= range.last);
-        for range in overlapping {
-            let flights = self.flights.take_acquired(member_id, range.first.max(first), range.last.min(last));
-            for flight in flights {
-                if let Some(index) = &mut self.index {
-                    index.finish(flight.first, flight.last);
-                    self.totals.expired += flight.size();
-                }
-                self.store(StateRange::archived(flight.first, flight.last));
-            }
-        }
-        self.advance_start();
-    }
-
     /// Applies a change, and adds it to the next write.
     fn store(&mut self, mut range: StateRange) {
-        // All ranges must fit into one snapshot. Finished ranges may give up their state and count, so that
+        // The state should be small. Finished ranges may give up their state and count, so that
         // they merge with their neighbours.
         if range.is_finished() {
+            while let Some(&offset) = self.advanced.range(range.first..=range.last).next() {
+                self.advanced.remove(&offset);
+            }
             if let Some(index) = &mut self.index {
                 let (first, last) = index.join_skipped(range.first, range.last);
                 range = StateRange::archived(first, last);
@@ -261,27 +241,45 @@ impl SharePartition {
     /// Moves the start past the finished offsets whose writes are committed.
     fn advance_start(&mut self) {
         let old = self.start;
-        // `stored` also has the changes that are not committed yet. Their offsets are still in flight.
-        let first_in_flight = self.flights.at_or_after(self.start).map_or(i64::MAX, |flight| flight.first);
-        while self.start < first_in_flight {
-            let Some(finished) = self.stored.at(self.start).filter(|range| range.is_finished()) else {
-                break;
-            };
-            self.start = first_in_flight.min(finished.last + 1);
-        }
+        self.start = self.first_not(self.start, StateRange::is_finished);
         assert!(self.start >= old, "invariant 47: the start offset went from {old} back to {}", self.start);
         self.stored.prune(self.start);
-        while self.batches.first_key_value().is_some_and(|(last, _)| *last < self.start) {
+        while self.advanced.first().is_some_and(|offset| *offset < self.start) {
+            self.advanced.pop_first();
+        }
+        // Dead records that wait for an unavailable topic must not stop the window.
+        self.window_start = self.window_start.max(self.start);
+        if self.has_dead() && !self.has_index() && self.free_ranges() > 0 {
+            let is_settled = |range: &StateRange| range.is_finished() || range.state == ARCHIVING;
+            self.window_start = self.first_not(self.window_start, is_settled);
+        }
+        while self.batches.first_key_value().is_some_and(|(last, _)| *last < self.window_start) {
             self.batches.pop_first();
         }
     }
 
-    /// Begins again with an empty index, or without one if the settings of the group need none.
+    /// The first offset from `offset` on whose committed state is not of this kind.
+    fn first_not(&self, mut offset: i64, is_of_kind: fn(&StateRange) -> bool) -> i64 {
+        // `stored` also has the changes that are not committed yet. Their offsets are still in flight.
+        let first_in_flight = self.flights.at_or_after(offset).map_or(i64::MAX, |flight| flight.first);
+        while offset < first_in_flight {
+            let Some(range) = self.stored.at(offset).filter(|range| is_of_kind(range)) else { break };
+            offset = first_in_flight.min(range.last + 1);
+        }
+        offset
+    }
+
+    /// Begins again with an empty index, or without one if none is needed. Back-offs continue.
     fn reset_index(&mut self) {
-        self.generation += 1;
-        self.index = self.config.queue.map(|_| Box::new(Index::new(self.start)));
+        self.scanning.begin_again();
+        self.gap_search = queue::GapSearch::default();
+        for hold in self.index.take().iter().flat_map(|index| index.backoffs()) {
+            self.backoffs.insert(hold);
+        }
+        self.index = self.queue().map(|_| Box::new(Index::new(self.first_in_log())));
         self.batches.clear();
         if self.index.is_none() {
+            self.backoffs = Holds::default();
             self.batches.extend(self.stored.iter().map(|range| (range.last, range.first)));
         }
     }
@@ -299,6 +297,7 @@ impl SharePartition {
             None => (last, PieceKind::Available { count: 0 }),
             Some(range) if range.first > offset => (range.first - 1, PieceKind::Available { count: 0 }),
             Some(range) if range.is_finished() => (range.last, PieceKind::Finished),
+            Some(range) if range.state == ARCHIVING => (range.last, PieceKind::Dead),
             Some(range) => (range.last, PieceKind::Available { count: range.count }),
         };
         Piece { last: last.min(end), kind }
@@ -321,7 +320,7 @@ impl SharePartition {
     }
 
     /// Locks available offsets; `range.count` is the number of their past deliveries.
-    fn lock(&mut self, range: Acquired, demand: &Demand, now: Mono) -> Acquired {
+    fn lock(&mut self, range: Acquired, demand: &Demand, tie: Tie, due_ms: i64, now: Mono) -> Acquired {
         let first = range.first;
         let last = range.last;
         let piece = self.piece(first, last);
@@ -331,9 +330,13 @@ impl SharePartition {
             demand.member_id
         );
         let count = (range.count + 1).min(HIGHEST_COUNT);
-        let until = now.plus_ms(self.config.lock_duration_ms.into());
-        let status = Status::Acquired { member_id: demand.member_id.clone(), until };
-        self.flights.insert(Flight { first, last, count, status });
+        let until = now.plus_ms(demand.lease_ms.unwrap_or(self.config.lock_duration_ms).into());
+        let stored_at = now.plus_ms(locks::STORED_AFTER_MS);
+        if !self.has_index() && self.room != Room::OneRecord {
+            self.locks_stored_at = self.locks_stored_at.min(stored_at);
+        }
+        let status = Status::Acquired(Lock { member_id: demand.member_id.clone(), until, tie, stored_at });
+        self.flights.insert(Flight { first, last, count, due_ms, status });
         self.end = self.end.max(last + 1);
         Acquired { first, last, count }
     }
@@ -368,6 +371,7 @@ enum PieceKind {
         count: i16,
     },
     InFlight,
+    Dead,
     Finished,
 }
 
@@ -376,6 +380,16 @@ impl Acquired {
     pub fn size(&self) -> i64 {
         self.last - self.first + 1
     }
+}
+
+/// The same offsets in as few ascending ranges as possible.
+fn joined(mut acquired: Vec<Acquired>) -> Vec<Acquired> {
+    acquired.sort_by_key(|range| range.first);
+    let mut joined = Vec::new();
+    for range in acquired {
+        push_joined(&mut joined, range);
+    }
+    joined
 }
 
 /// Appends a range, or extends the previous one if the range continues it with the same delivery count.

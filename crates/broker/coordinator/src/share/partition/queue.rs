@@ -1,170 +1,51 @@
-//! Chooses records by due time and key. The leader reads the log ahead, and the index keeps what is not
-//! finished.
+//! Chooses records by due time and key, from the index of the unfinished ones.
+//!
+//! Each first delivery can add a stored range. A coordinator that limits the number of ranges therefore limits first
+//! deliveries. At that limit, only records that *fill a gap* are delivered for the first time: they follow a finished
+//! record, so they extend its range, and the last of a gap joins two ranges.
 
 use klamm_base::Now;
-use klamm_settings::QueueConfig;
 
-use super::index::{Attempt, Index, Run, Scanned, backoff_ms};
-use super::{AT_ONCE_MS, Acquired, Demand, PieceKind, SharePartition, push_joined};
-use crate::share::ranges::StateRange;
+use super::flights::Tie;
+use super::runs::{FIRST_KEY, Run, RunKey};
+use super::{Acquired, Demand, SharePartition, joined};
+use crate::share::extension::Room;
+use crate::share::ranges::{RECORD_RANGES_MAX, StateRange};
+use crate::share::sorted::Keyed;
 
-/// Maximum number of stored ranges. A snapshot has all of them in one record, and a batch of the default size
-/// holds 52,000.
+/// The number of stored ranges from which a limited coordinator only gets records that fill a gap. The rest of its
+/// record is for those of them that fail, and so need a range of their own.
 pub(super) const RANGES_MAX: i64 = 50_000;
 
-/// Where and how the leader continues to read ahead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ScanRequest {
-    pub offset: i64,
-    pub config: QueueConfig,
-    pub reads_committed: bool,
-    /// Number of records after which the leader reads no further batch.
-    pub records_max: i64,
-    /// Identifies the index that has asked.
-    generation: u64,
-}
-
-/// What keeps later records from being delivered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Limit {
-    Lookahead,
-    Memory,
-    Ranges,
-}
-
-impl Limit {
-    /// The name of the limit for operators, which is that of its setting if it has one.
-    pub fn name(self) -> &'static str {
-        match self {
-            Limit::Lookahead => "klamm.share.lookahead.records",
-            Limit::Memory => "klamm.share.index.memory.max.bytes",
-            Limit::Ranges => "stored ranges",
-        }
-    }
-}
-
-/// Numbers of records of a share partition.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
-    /// Unfinished records that the leader knows, and that are not in flight.
-    pub waiting: i64,
-    pub locked: i64,
-    /// This count and the following ones are totals since the share partition was loaded.
-    pub dead: i64,
-    pub expired: i64,
-    pub invalid_headers: i64,
+/// The search for a run that fills a gap. It continues where it has ended, because it may pass a million runs.
+#[derive(Debug, Default)]
+pub(super) struct GapSearch {
+    from: RunKey,
+    /// Whether a run before `from` may have come to fill a gap.
+    pub is_outdated: bool,
 }
 
 impl SharePartition {
-    pub fn has_index(&self) -> bool {
-        self.index.is_some()
-    }
-
-    pub fn index_bytes(&self) -> usize {
-        self.index.as_ref().map_or(0, |index| index.bytes())
-    }
-
-    pub fn counts(&self) -> Counts {
-        let unfinished = match &self.index {
-            Some(index) => index.records(),
-            None => self.end - self.start - self.stored.finished_offsets(),
-        };
-        let waiting = (unfinished - self.flights.offsets()).max(0);
-        Counts { waiting, locked: self.flights.acquired(), ..self.totals }
-    }
-
-    /// The limit that an index has reached. A small index may grow even without free memory, so that one
-    /// group cannot stop all others.
-    pub fn reached_limit(&self, has_memory: bool) -> Option<Limit> {
-        let index = self.index.as_ref()?;
-        let config = self.config.queue?;
-        if self.free_ranges() <= 0 {
-            Some(Limit::Ranges)
-        } else if index.records() >= config.lookahead_records {
-            Some(Limit::Lookahead)
-        } else if !has_memory && index.records() >= self.config.locks_max {
-            Some(Limit::Memory)
-        } else {
-            None
-        }
-    }
-
-    /// The end of what was read ahead; `None` without an index.
-    pub fn scanned_end(&self) -> Option<i64> {
-        self.index.as_ref().map(|index| index.end())
-    }
-
-    /// What the leader should read next for the index; `None` without an index, or if it is full.
-    pub fn scan_request(&self, has_memory: bool) -> Option<ScanRequest> {
-        let index = self.index.as_ref()?;
-        let config = self.config.queue?;
-        let mut capacity = config.lookahead_records;
-        if !has_memory {
-            capacity = capacity.min(self.config.locks_max);
-        }
-        let records_max = capacity - index.records();
-        if records_max <= 0 {
-            return None;
-        }
-        // Finished records need not be read.
-        let next = self.piece(index.end(), i64::MAX - 1);
-        let offset = if matches!(next.kind, PieceKind::Finished) { next.last + 1 } else { index.end() };
-        Some(ScanRequest {
-            offset: offset.max(self.start),
-            config,
-            reads_committed: self.config.reads_committed,
-            records_max,
-            generation: self.generation,
-        })
-    }
-
-    /// Adds what the log has from the offset of the request to `end`. Offsets that `records` lacks have no
-    /// record for consumers.
-    pub fn add_scanned(
-        &mut self,
-        request: &ScanRequest,
-        records: &[Scanned],
-        end: i64,
-        invalid_headers: i64,
-        now: Now,
-    ) {
-        // The index may have been replaced during the read.
-        if request.generation != self.generation {
-            return;
-        }
-        let from = request.offset.max(self.start);
-        let mut offset = from;
-        for scanned in records.iter().filter(|scanned| scanned.last >= from) {
-            let first = scanned.first.max(offset);
-            self.skip_scanned(offset, first - 1);
-            self.add_records(Scanned { first, ..*scanned }, &request.config, now);
-            offset = scanned.last + 1;
-        }
-        self.skip_scanned(offset, end - 1);
-        if let Some(index) = &mut self.index {
-            index.set_end(end.max(offset));
-        }
-        self.totals.invalid_headers += invalid_headers;
-        self.advance_start();
-    }
-
     /// When the next record may be acquired, in milliseconds since 1970; `None` if that needs another event.
-    pub fn next_due_ms(&mut self) -> Option<i64> {
+    pub fn next_due_ms(&mut self, now_ms: i64) -> Option<i64> {
         if self.flights.offsets() >= self.config.locks_max {
             return None;
         }
-        self.next_run().map(|run| run.due_ms())
+        self.next_run(FIRST_KEY, 0, now_ms).map(|run| run.due_ms())
     }
 
-    /// Acquires the records that have been due for longest, and none that is not due (invariant 47). Returns
-    /// ascending ranges.
-    pub fn acquire_due(&mut self, demand: &Demand, now: Now) -> Vec<Acquired> {
+    /// Acquires the records that have been due for longest, and none that is not due (invariant 47). It passes over
+    /// the offsets below `offset_min`. Returns ascending ranges.
+    pub fn acquire_due(&mut self, demand: &Demand, offset_min: i64, now: Now) -> Vec<Acquired> {
         let free_locks = self.config.locks_max - self.flights.offsets();
         let mut records_max = demand.max_records.min(free_locks);
         let mut acquired = Vec::new();
         let mut taken = 0;
+        let mut from = FIRST_KEY;
         while taken < records_max {
-            let Some(run) = self.next_run().filter(|run| run.due_ms() <= now.wall_ms) else { break };
+            let next = self.next_run(from, offset_min, now.wall_ms);
+            let Some(run) = next.filter(|run| run.due_ms() <= now.wall_ms) else { break };
+            from = run.key();
             let range = match self.available(run.first(), run.last()).next() {
                 Some(range) if range.first == run.first() => range,
                 _ => panic!("{run:?} of the index is not available"),
@@ -178,93 +59,72 @@ impl SharePartition {
             }
             let mut part_size = range.size().min(records_max - taken);
             if range.count == 0 {
-                // Without free ranges, `next_run` has chosen the oldest record, which must be delivered.
-                part_size = part_size.min(self.free_ranges().max(1));
+                let room = if self.fills_gap(run) { self.room_for_gaps().max(1) } else { self.free_ranges() };
+                part_size = part_size.min(room.max(1));
             }
             let part = Acquired { last: range.first + part_size - 1, ..range };
             if let Some(index) = &mut self.index {
                 index.take(run, part.last);
             }
-            acquired.push(self.lock(part, demand, now.mono));
+            let tie = if demand.lease_ms.is_some() { Tie::Lease } else { Tie::Session };
+            acquired.push(self.lock(part, demand, tie, run.due_ms(), now.mono));
             taken += part_size;
         }
-        acquired.sort_by_key(|range| range.first);
-        let mut joined = Vec::new();
-        for range in acquired {
-            push_joined(&mut joined, range);
-        }
-        joined
+        joined(acquired)
     }
 
-    /// Number of records that may be delivered for the first time: each can add a stored range.
-    fn free_ranges(&self) -> i64 {
-        RANGES_MAX - self.stored.len_when_split() - self.flights.acquired()
+    /// Number of records that may be delivered for the first time, wherever they are.
+    pub(super) fn free_ranges(&self) -> i64 {
+        if self.room == Room::Free { i64::MAX } else { RANGES_MAX - self.used_ranges() }
     }
 
-    /// The run that is delivered next. Without free ranges, only two kinds of records are delivered: those
-    /// that have a stored range already, and the oldest record, which lets the start move on.
-    fn next_run(&mut self) -> Option<Run> {
-        let has_free_ranges = self.free_ranges() > 0;
-        let start = self.start;
-        let index: &mut Index = self.index.as_mut()?;
-        let new = if has_free_ranges { index.first_new() } else { index.new_run_at(start) };
-        [new, index.first_retry()].into_iter().flatten().min()
+    /// Whether the coordinator can store this number of further ranges.
+    pub(super) fn has_room_for(&self, ranges: i64) -> bool {
+        self.room_for_gaps() >= ranges
     }
 
-    /// Adds records that were read ahead to the index, each part according to its state.
-    fn add_records(&mut self, mut records: Scanned, config: &QueueConfig, now: Now) {
-        while records.first <= records.last {
-            let piece = self.piece(records.first, records.last);
-            let mut part = Scanned { last: piece.last, ..records };
-            let Some(index) = &mut self.index else { return };
-            match piece.kind {
-                PieceKind::Finished => {}
-                PieceKind::InFlight => index.add_in_flight(part, now.wall_ms),
-                PieceKind::Available { count: 0 } => index.add(part, Attempt::First),
-                PieceKind::Available { count } => {
-                    let backoff_end_ms = match index.kept_backoff(part.first) {
-                        Some((last, due_ms)) => {
-                            part.last = part.last.min(last);
-                            due_ms
-                        }
-                        // The end of a back-off is not stored, so it begins again at a new leader.
-                        None => now.wall_ms.saturating_add(backoff_ms(config, count, part.first)),
-                    };
-                    part.due_ms = part.due_ms.max(backoff_end_ms);
-                    index.add(part, Attempt::Retry);
-                }
+    fn room_for_gaps(&self) -> i64 {
+        if self.room == Room::OneRecord { RECORD_RANGES_MAX as i64 - self.used_ranges() } else { i64::MAX }
+    }
+
+    /// The number of stored ranges if all locked records failed, each in a range of its own.
+    fn used_ranges(&self) -> i64 {
+        self.stored.len_when_split() + self.flights.acquired()
+    }
+
+    /// The oldest record is delivered even without room, because it lets the start move on.
+    fn fills_gap(&self, run: Run) -> bool {
+        let follows_finished = || self.stored.at(run.first() - 1).is_some_and(StateRange::is_finished);
+        run.first() == self.start || (self.room != Room::Free && self.has_room_for(1) && follows_finished())
+    }
+
+    /// The first run from `from` on that may be delivered now, or else the first one that is not due.
+    fn next_run(&mut self, from: RunKey, offset_min: i64, now_ms: i64) -> Option<Run> {
+        let is_wanted = |run: &Run| run.first() >= offset_min || run.due_ms() > now_ms;
+        let new = if self.free_ranges() > 0 {
+            self.index.as_ref()?.new.iter_from(from).find(is_wanted)
+        } else {
+            self.next_gap_filler(now_ms).filter(is_wanted)
+        };
+        let retry = self.index.as_ref()?.retries.iter_from(from).find(is_wanted);
+        [new, retry].into_iter().flatten().min_by_key(Run::key)
+    }
+
+    /// A due run that fills a gap, or else the first run that is not due.
+    fn next_gap_filler(&mut self, now_ms: i64) -> Option<Run> {
+        loop {
+            let mut passed = self.gap_search.from;
+            let mut runs = self.index.as_ref()?.new.iter_from(passed);
+            let found = runs.find(|run| {
+                passed = run.key().min((now_ms, i64::MAX));
+                run.due_ms() > now_ms || self.fills_gap(*run)
+            });
+            drop(runs);
+            self.gap_search.from = passed;
+            if found.is_some_and(|run| run.due_ms() <= now_ms) || !self.gap_search.is_outdated {
+                return found;
             }
-            records.first = part.last + 1;
-        }
-    }
-
-    /// Handles offsets at which the leader has found no record for consumers. They are archived if that adds
-    /// no stored range. Otherwise the index keeps them until a neighbour is finished.
-    fn skip_scanned(&mut self, mut first: i64, last: i64) {
-        while first <= last {
-            let piece = self.piece(first, last);
-            let is_finished = |offset| self.stored.at(offset).is_some_and(StateRange::is_finished);
-            let has_finished_neighbour =
-                first == self.start || is_finished(first - 1) || is_finished(piece.last + 1);
-            let Some(index) = &mut self.index else { return };
-            match piece.kind {
-                PieceKind::Finished => {}
-                PieceKind::InFlight => {
-                    let records = Scanned { first, last: piece.last, due_ms: AT_ONCE_MS, key: None };
-                    index.add_in_flight(records, AT_ONCE_MS);
-                }
-                PieceKind::Available { count: 0 } if !has_finished_neighbour => {
-                    index.add_skipped(first, piece.last)
-                }
-                PieceKind::Available { count } => {
-                    // Offsets that were delivered have had records, which compaction has removed since.
-                    if count > 0 {
-                        self.totals.expired += piece.last - first + 1;
-                    }
-                    self.store(StateRange::archived(first, piece.last));
-                }
-            }
-            first = piece.last + 1;
+            self.gap_search = GapSearch::default();
         }
     }
 }

@@ -4,6 +4,7 @@
 
 use klamm_base::Mono;
 
+use super::flights::Tie;
 use super::{Acquired, Demand, SharePartition, push_joined};
 use crate::share::ranges::StateRange;
 
@@ -41,11 +42,16 @@ struct Room {
 impl SharePartition {
     /// The first offset that may be acquired, if the log has it; `None` while the window is full.
     pub fn next_offset(&self) -> Option<i64> {
-        if let Some(range) = self.available(self.start, self.end - 1).next() {
+        if let Some(range) = self.available(self.window_start, self.end - 1).next() {
             return Some(range.first);
         }
-        let has_room = self.end - self.start < self.config.locks_max;
+        let has_room = self.end - self.window_start < self.config.locks_max;
         has_room.then_some(self.end)
+    }
+
+    /// The first available offset of a log that ends at `log_end`, whether or not the window has room for it.
+    pub fn first_available(&self, log_end: i64) -> Option<i64> {
+        self.available(self.window_start, log_end - 1).next().map(|range| range.first)
     }
 
     /// The part of the log that has the next `max_records` available offsets; `None` while the window is
@@ -129,7 +135,7 @@ impl SharePartition {
 
     /// The room for an acquisition that begins at `first`.
     fn room(&self, first: i64, max_records: i64) -> Room {
-        let free = self.config.locks_max - (self.end - self.start);
+        let free = self.config.locks_max - (self.end - self.window_start);
         if free > 0 {
             Room { records_max: max_records.min(free), last: i64::MAX - 1 }
         } else {
@@ -168,7 +174,7 @@ impl SharePartition {
     fn lock_new(&mut self, acquiring: &mut Acquiring<'_>, first: i64, last: i64) {
         let range = Acquired { first, last, count: 0 };
         acquiring.records_left -= range.size();
-        let locked = self.lock(range, acquiring.demand, acquiring.now);
+        let locked = self.lock(range, acquiring.demand, Tie::Session, 0, acquiring.now);
         acquiring.acquired.push(locked);
     }
 
@@ -195,7 +201,7 @@ impl SharePartition {
             let part_size = range.size().min(records_max - taken);
             let part = Acquired { last: range.first + part_size - 1, ..range };
             taken += part_size;
-            push_joined(&mut acquired, self.lock(part, acquiring.demand, acquiring.now));
+            push_joined(&mut acquired, self.lock(part, acquiring.demand, Tie::Session, 0, acquiring.now));
         }
         acquiring.records_left = if is_failing { 0 } else { acquiring.records_left - taken };
         acquiring.acquired.append(&mut acquired);

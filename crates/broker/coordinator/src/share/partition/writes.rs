@@ -1,17 +1,30 @@
-//! Writes of a share partition to its coordinator, and dead letters. One write is in flight at a time, and
+//! Writes of a share partition to its coordinator. One write is in flight at a time, and
 //! the next one has all changes since.
 
 use super::SharePartition;
+use super::dead::DeadRange;
 use super::flights::{Flight, Outcome, Status};
 use super::index::Attempt;
-use crate::share::ranges::{ARCHIVED, StateRange, StateRanges};
+use crate::share::extension::{Extra, Room};
+use crate::share::holds::{Hold, Holds};
+use crate::share::ranges::{RECORD_RANGES_MAX, StateRange, StateRanges};
 use crate::share::shard::contract::ShareState;
+
+/// The changes since the last write.
+#[derive(Debug, Default)]
+struct Changes {
+    ranges: StateRanges,
+    holds: Holds,
+    advanced: Vec<i64>,
+}
 
 /// Writes are numbered from 1.
 #[derive(Debug, Default)]
 pub(super) struct Writes {
-    /// The changes for the next write; `None` if no write is needed.
-    next: Option<StateRanges>,
+    /// `None` if no write is needed.
+    next: Option<Changes>,
+    /// Whether the coordinator may have packed ranges, which Kafka does not see.
+    was_large: bool,
     /// The number of the last write that was begun.
     begun: u64,
     /// The number of the last write that was committed.
@@ -20,39 +33,26 @@ pub(super) struct Writes {
 
 impl Writes {
     pub fn add(&mut self, range: StateRange) {
-        self.next.get_or_insert_default().merge(range);
+        let changes = self.next.get_or_insert_default();
+        changes.ranges.merge(range);
+        changes.holds.clear(range.first, range.last);
     }
 
-    /// Asks for a write even if no range changes. Each write contains the start offset.
-    pub fn must_store_start(&mut self) {
+    pub fn add_hold(&mut self, hold: Hold) {
+        self.next.get_or_insert_default().holds.insert(hold);
+    }
+
+    pub fn add_advanced(&mut self, offset: i64) {
+        self.next.get_or_insert_default().advanced.push(offset);
+    }
+
+    /// Asks for a write even if no range changes. Each write contains the start offset and the totals.
+    pub fn request(&mut self) {
         self.next.get_or_insert_default();
     }
 
     fn is_in_flight(&self) -> bool {
         self.begun != self.committed
-    }
-}
-
-/// Records for the dead-letter topic.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DeadRange {
-    pub first: i64,
-    pub last: i64,
-    /// Number of deliveries.
-    pub count: i16,
-    /// Whether a member has rejected the records. Otherwise they have reached the delivery limit.
-    pub is_rejected: bool,
-}
-
-impl DeadRange {
-    /// `None` unless the flight is dead, or is being stored as dead.
-    pub(super) fn from_flight(flight: &Flight) -> Option<DeadRange> {
-        match flight.status {
-            Status::Dead { is_rejected } | Status::Storing { outcome: Outcome::Dead { is_rejected }, .. } => {
-                Some(DeadRange { first: flight.first, last: flight.last, count: flight.count, is_rejected })
-            }
-            _ => None,
-        }
     }
 }
 
@@ -66,6 +66,11 @@ impl SharePartition {
         self.writes.committed
     }
 
+    /// Asks for a write, whose commit shows that no administrator has replaced the state.
+    pub fn request_write(&mut self) {
+        self.writes.request();
+    }
+
     /// Whether [`SharePartition::begin_write`] would return a write.
     pub fn needs_write(&self) -> bool {
         self.writes.next.is_some() && !self.writes.is_in_flight()
@@ -76,8 +81,10 @@ impl SharePartition {
         if self.writes.is_in_flight() {
             return None;
         }
-        let mut ranges = self.writes.next.take()?;
+        let Changes { mut ranges, holds, advanced } = self.writes.next.take()?;
         ranges.prune(self.start);
+        self.writes.was_large |= self.stored.len() + 2 * ranges.len() > RECORD_RANGES_MAX;
+        let holds = holds.iter().cloned().collect();
         self.writes.begun += 1;
         Some(ShareState {
             state_epoch: self.state_epoch,
@@ -85,7 +92,19 @@ impl SharePartition {
             start: self.start,
             finished: i32::try_from(self.stored.finished_offsets()).unwrap_or(i32::MAX),
             ranges: ranges.iter().copied().collect(),
+            extra: Extra { origin: self.origin, room: self.room, totals: self.totals, holds, advanced },
         })
+    }
+
+    /// Notes the room that the coordinator has reported with a commit. Returns false if the share partition must be
+    /// loaded again, because a broker of Kafka has become the coordinator and sees only a part of its ranges.
+    pub fn set_room(&mut self, room: Room) -> bool {
+        let is_downgrade = room == Room::OneRecord && self.room != Room::OneRecord;
+        self.room = room;
+        if is_downgrade {
+            self.origin = 0;
+        }
+        !(is_downgrade && self.writes.was_large)
     }
 
     /// The write in flight is committed: its changes take effect.
@@ -96,65 +115,54 @@ impl SharePartition {
             |flight: &Flight| matches!(flight.status, Status::Storing { write, .. } if write <= committed);
         for flight in self.flights.take(0, i64::MAX, &is_stored) {
             let Status::Storing { outcome, .. } = flight.status else { continue };
+            let Flight { first, last, count, .. } = flight;
             match (outcome, &mut self.index) {
-                (Outcome::Dead { is_rejected }, _) => {
-                    self.flights.insert(Flight { status: Status::Dead { is_rejected }, ..flight });
+                (Outcome::Dead(cause), _) => self.dead.insert(DeadRange { first, last, count, cause }),
+                (Outcome::Finished, Some(index)) => index.finish(first, last),
+                (Outcome::Finished, None) => {}
+                (Outcome::Available { from_ms }, _) => {
+                    self.put_back(first, last, Attempt::after(count), from_ms)
                 }
-                (Outcome::Finished, Some(index)) => index.finish(flight.first, flight.last),
-                (Outcome::Available { from_ms }, Some(index)) => {
-                    index.put_back(flight.first, flight.last, Attempt::Retry, from_ms)
-                }
-                // Without an index, `stored` alone says which offsets are available.
-                (_, None) => {}
             }
         }
+        self.gap_search.is_outdated = true;
         self.advance_start();
+    }
+
+    /// Makes records that are no longer in flight available from `from_ms` on.
+    pub(super) fn put_back(&mut self, first: i64, last: i64, attempt: Attempt, from_ms: i64) {
+        // Without an index, `stored` alone says which offsets are available.
+        let Some(index) = &mut self.index else { return };
+        index.put_back(first, last, attempt, from_ms);
+        if last >= index.end() {
+            self.backoffs.insert(Hold { first: first.max(index.end()), last, until_ms: from_ms, lock: None });
+        }
+        self.gap_search.is_outdated = true;
+    }
+
+    /// Whether the state has an origin, so that its summary is enough for [`SharePartition::matches`].
+    pub fn has_origin(&self) -> bool {
+        self.origin != 0
+    }
+
+    /// Whether a summary shows that an administrator has reset or deleted the state.
+    pub fn is_replaced_by(&self, summary: &ShareState) -> bool {
+        let has_other_origin = self.has_origin() && summary.extra.origin != self.origin;
+        summary.state_epoch != self.state_epoch || summary.start < 0 || has_other_origin
     }
 
     /// Whether the coordinator's state is what this share partition has written. An administrator may have
     /// changed it while the group was empty.
     pub fn matches(&self, state: &ShareState) -> bool {
-        if state.state_epoch != self.state_epoch {
+        if self.is_replaced_by(state) || self.has_origin() != (state.extra.origin != 0) {
             return false;
         }
         // While a write is pending, the coordinator may have the ranges from before or after it.
-        if self.last_write() != self.writes.committed {
+        if self.has_origin() || self.last_write() != self.writes.committed {
             return true;
         }
         let mut ranges: StateRanges = state.ranges.iter().copied().collect();
         ranges.prune(self.start);
         state.first_unfinished() == self.start && ranges == self.stored
-    }
-
-    /// Whether no record is in flight, and all changes are committed.
-    pub fn is_at_rest(&self) -> bool {
-        self.flights.offsets() == 0 && !self.has_dead() && self.last_write() == self.writes.committed
-    }
-
-    pub fn has_dead(&self) -> bool {
-        self.flights.has_dead() || !self.deleted_dead.is_empty()
-    }
-
-    /// The records that wait for the dead-letter topic.
-    pub fn dead(&self) -> impl Iterator<Item = DeadRange> {
-        let stored = self.flights.iter().filter(|flight| matches!(flight.status, Status::Dead { .. }));
-        self.deleted_dead.iter().copied().chain(stored.filter_map(DeadRange::from_flight))
-    }
-
-    /// Archives the dead records from `first` to `last`. They are in the dead-letter topic now, or cannot be
-    /// written to it.
-    pub fn archive_dead(&mut self, first: i64, last: i64) {
-        // The letters of a range are written in the order of their offsets, so a range only shrinks from its
-        // start.
-        self.deleted_dead.retain_mut(|range| {
-            if first <= range.first {
-                range.first = range.first.max(last + 1);
-            }
-            range.first <= range.last
-        });
-        let is_dead = |flight: &Flight| matches!(flight.status, Status::Dead { .. });
-        for flight in self.flights.take(first, last, &is_dead) {
-            self.end_flight(flight, ARCHIVED, Outcome::Finished);
-        }
     }
 }

@@ -8,6 +8,7 @@ use klamm_settings::ShareCoordinatorSettings;
 use crate::group::metadata::GroupMetadata;
 pub use crate::group::share::partitions::NO_START;
 use crate::shard::RequestId;
+use crate::share::extension::Extra;
 use crate::share::ranges::StateRange;
 
 /// What decisions of the share coordinator depend on.
@@ -29,14 +30,19 @@ pub enum StateRequest {
         state_epoch: i32,
         start: i64,
     },
-    /// Reads the state for a new leader, and fences earlier ones.
+    /// Reads the state for a new leader, and fences earlier ones. Only a reader that is extended gets an
+    /// [`Extra`], and more ranges than fit into a record.
     Read {
         leader_epoch: i32,
+        is_extended: bool,
     },
+    /// The response has the room of the coordinator, unless the writer takes it for Kafka's.
     Write(ShareState),
     Delete,
-    /// Reads the state without its ranges.
-    Summarize,
+    /// Reads the state without its lists.
+    Summarize {
+        is_extended: bool,
+    },
 }
 
 /// A read with this leader epoch returns the state without fencing any leader. Kafka refuses such a read.
@@ -54,6 +60,7 @@ pub struct ShareState {
     /// Number of finished offsets from `start` on; -1 if it is unknown.
     pub finished: i32,
     pub ranges: Vec<StateRange>,
+    pub extra: Extra,
 }
 
 impl ShareState {
@@ -88,7 +95,7 @@ impl From<ErrorCode> for StateRefusal {
     }
 }
 
-/// Only reads return a state; other requests return the default.
+/// Only reads return a state, and writes their room; other requests return the default.
 pub type StateResponse = Result<ShareState, StateRefusal>;
 
 /// What remains to be done when the records of a decision are committed.

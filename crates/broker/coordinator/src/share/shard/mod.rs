@@ -13,26 +13,19 @@
 pub mod contract;
 mod record;
 mod requests;
+mod stored;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use klamm_base::{ErrorCode, Mono, Now};
 
-use self::contract::{NO_START, ShareStateAfter, ShareStateLimits, StateResponse};
+use self::contract::{ShareStateAfter, ShareStateLimits, StateResponse};
 pub use self::record::ShareStateRecord;
+use self::stored::{Capacity, Stored};
 use super::SharePartitionKey;
-use super::ranges::{StateRange, StateRanges};
-use super::records::{ShareSnapshotValue, ShareUpdateValue};
 use crate::group::contract::response_to_append_error;
 use crate::shard::{CoordinatorResult, CoordinatorShard, DecisionLimits, Memory, RequestId};
-
-/// Memory of a share partition without its group id, and of each of its ranges.
-const PARTITION_BYTES: usize = 400;
-const RANGE_BYTES: usize = 64;
-/// Maximum size of a snapshot record without its group id and ranges, and the size of each range in it.
-const SNAPSHOT_BYTES: usize = 100;
-const SNAPSHOT_RANGE_BYTES: usize = 20;
 
 /// What a decision of the share coordinator asks for.
 pub type ShareStateResult = CoordinatorResult<ShareStateShard>;
@@ -57,58 +50,6 @@ struct Schedule {
     pruning_at: Mono,
 }
 
-/// The state of one share partition.
-#[derive(Clone, Debug, Default, PartialEq)]
-struct Stored {
-    /// The last snapshot with all updates applied, but without `state_batches`.
-    header: ShareSnapshotValue,
-    ranges: StateRanges,
-    /// The highest leader epoch of all records. An initialization does not reset it.
-    leader_epoch_max: i32,
-    /// Offset of the last snapshot.
-    snapshot_offset: i64,
-    /// Number of updates since the last snapshot.
-    updates: i32,
-}
-
-impl Stored {
-    fn apply(&mut self, update: ShareUpdateValue) {
-        if update.start_offset != NO_START {
-            self.header.start_offset = update.start_offset;
-        }
-        if update.leader_epoch != -1 {
-            self.header.leader_epoch = update.leader_epoch;
-        }
-        self.header.delivery_complete_count = update.delivery_complete_count;
-        self.leader_epoch_max = self.leader_epoch_max.max(update.leader_epoch);
-        let ranges = update.state_batches.into_iter().map(StateRange::from);
-        for range in ranges.filter(StateRange::is_valid) {
-            self.ranges.merge(range);
-        }
-        self.ranges.prune(self.header.start_offset);
-        self.updates = self.updates.saturating_add(1);
-    }
-
-    fn next_snapshot(&self, now_ms: i64) -> ShareSnapshotValue {
-        ShareSnapshotValue {
-            snapshot_epoch: self.header.snapshot_epoch.wrapping_add(1),
-            write_timestamp: now_ms,
-            state_batches: self.ranges.iter().map(|range| (*range).into()).collect(),
-            ..self.header.clone()
-        }
-    }
-
-    /// Whether a snapshot fits into a batch. If not, the log keeps the earlier one and all updates.
-    fn fits_snapshot(&self, key: &SharePartitionKey, limits: &ShareStateLimits) -> bool {
-        let bytes = SNAPSHOT_BYTES + key.group_id.len() + SNAPSHOT_RANGE_BYTES * self.ranges.len();
-        bytes <= limits.record_bytes_max
-    }
-
-    fn bytes(&self, key: &SharePartitionKey) -> usize {
-        PARTITION_BYTES + key.group_id.len() + RANGE_BYTES * self.ranges.len()
-    }
-}
-
 impl ShareStateShard {
     /// Number of share partitions.
     pub fn len(&self) -> usize {
@@ -117,6 +58,12 @@ impl ShareStateShard {
 
     pub fn is_empty(&self) -> bool {
         self.partitions.is_empty()
+    }
+
+    /// The share partitions that have a start offset, each with its state epoch and its origin.
+    pub fn started(&self) -> impl Iterator<Item = (&SharePartitionKey, (i32, i64))> {
+        let started = self.partitions.iter().filter(|(_, stored)| stored.header.start_offset >= 0);
+        started.map(|(key, stored)| (key, (stored.header.state_epoch, stored.origin)))
     }
 
     /// Deletes the state of the partitions for which `is_gone` is true.
@@ -142,11 +89,13 @@ impl ShareStateShard {
         let mut records = Vec::new();
         for (key, stored) in &self.partitions {
             let is_cold = stored.header.write_timestamp <= cold_until_ms;
-            if is_cold && stored.fits_snapshot(key, limits) {
-                // A share partition whose topic is gone gets a tombstone instead.
-                let has_topic = limits.metadata.topic_by_id(key.topic_id).is_some();
-                let snapshot = has_topic.then(|| stored.next_snapshot(now.wall_ms));
-                records.push(ShareStateRecord::Snapshot(key.clone(), snapshot));
+            if !is_cold {
+                continue;
+            }
+            // A share partition whose topic is gone gets a tombstone instead.
+            match limits.metadata.topic_by_id(key.topic_id) {
+                Some(_) => records.append(&mut stored.snapshot(key, Capacity::of(key, limits), now.wall_ms)),
+                None => records.push(ShareStateRecord::Snapshot(key.clone(), None)),
             }
         }
         in_any_batches(records)
@@ -194,13 +143,9 @@ impl CoordinatorShard for ShareStateShard {
         let new = || Stored { snapshot_offset: offset, ..Stored::default() };
         let stored = self.partitions.entry(key.clone()).or_insert_with(new);
         match record {
-            ShareStateRecord::Update(_, update) => stored.apply(update),
+            ShareStateRecord::Update(_, update) => stored.apply_update(update),
             ShareStateRecord::Snapshot(_, snapshot) => {
-                let mut header = snapshot.unwrap_or_default();
-                let batches = std::mem::take(&mut header.state_batches);
-                let ranges = batches.into_iter().map(StateRange::from).collect();
-                let leader_epoch_max = stored.leader_epoch_max.max(header.leader_epoch);
-                *stored = Stored { header, ranges, leader_epoch_max, snapshot_offset: offset, updates: 0 };
+                stored.apply_snapshot(offset, snapshot.unwrap_or_default())
             }
         }
         self.bytes += stored.bytes(&key);

@@ -7,14 +7,19 @@ use klamm_base::{ErrorCode, Now};
 use super::contract::{
     NO_LEADER, NO_START, ShareState, ShareStateAfter, ShareStateLimits, StateRefusal, StateRequest,
 };
-use super::{PARTITION_BYTES, ShareStateRecord, ShareStateResult, ShareStateShard, Stored};
+use super::stored::{Capacity, PARTITION_BYTES, Stored};
+use super::{ShareStateRecord, ShareStateResult, ShareStateShard};
 use crate::shard::RequestId;
 use crate::share::SharePartitionKey;
+use crate::share::extension::{Extra, Room};
 use crate::share::ranges::{StateRange, StateRanges};
 use crate::share::records::{ShareSnapshotValue, ShareUpdateValue};
 
-/// The record to write, if any, and the state for the response.
-type Decided = Result<(Option<ShareStateRecord>, ShareState), StateRefusal>;
+/// Up to this number of entries, a state is copied so that its snapshot can contain the next change.
+const COPIED_ENTRIES_MAX: usize = 5_000;
+
+/// The records to write, and the state for the response.
+type Decided = Result<(Vec<ShareStateRecord>, ShareState), StateRefusal>;
 
 impl ShareStateShard {
     /// Decides a request. The response waits until the state that it depends on is committed.
@@ -28,8 +33,10 @@ impl ShareStateShard {
     ) -> ShareStateResult {
         let decision = Decision { shard: self, key, stored: self.partitions.get(key), limits, now };
         match decision.decide(request) {
-            Ok((record, state)) => ShareStateResult {
-                records: record.into_iter().collect(),
+            Ok((records, state)) => ShareStateResult {
+                // Each record of a large change is valid without the later ones.
+                is_atomic: records.len() <= 1,
+                records,
                 is_replayed: true,
                 after: vec![ShareStateAfter::Respond(id, state)],
                 ..ShareStateResult::default()
@@ -53,17 +60,21 @@ impl<'a> Decision<'a> {
         check_not_negative(self.key.partition, "The partition id cannot be a negative number.")?;
         let decided = match request {
             StateRequest::Initialize { state_epoch, start } => {
-                (self.initialize(*state_epoch, *start)?, ShareState::default())
+                (self.initialize(*state_epoch, *start)?.into_iter().collect(), ShareState::default())
             }
-            StateRequest::Read { leader_epoch } => self.read(*leader_epoch)?,
-            StateRequest::Write(change) => (Some(self.write(change)?), ShareState::default()),
+            StateRequest::Read { leader_epoch, is_extended } => self.read(*leader_epoch, *is_extended)?,
+            StateRequest::Write(change) => {
+                let room = if change.extra.room == Room::OneRecord { Room::OneRecord } else { self.room() };
+                let extra = Extra { room, ..Extra::default() };
+                (self.write(change)?, ShareState { extra, ..ShareState::default() })
+            }
             StateRequest::Delete => {
                 let tombstone = self.stored.map(|_| ShareStateRecord::Snapshot(self.key.clone(), None));
-                (tombstone, ShareState::default())
+                (tombstone.into_iter().collect(), ShareState::default())
             }
-            StateRequest::Summarize => {
+            StateRequest::Summarize { is_extended } => {
                 let uninitialized = ShareState { start: NO_START, finished: -1, ..ShareState::default() };
-                (None, self.stored.map_or(uninitialized, summary))
+                (Vec::new(), self.stored.map_or(uninitialized, |stored| self.summary(stored, *is_extended)))
             }
         };
         let topic = self.limits.metadata.topic_by_id(self.key.topic_id);
@@ -75,17 +86,54 @@ impl<'a> Decision<'a> {
     }
 
     /// Returns the whole state. A new leader epoch is stored, which fences the earlier leaders.
-    fn read(&self, leader_epoch: i32) -> Decided {
+    fn read(&self, leader_epoch: i32, is_extended: bool) -> Decided {
         let is_leader = leader_epoch != NO_LEADER;
         // A reader that is no leader is never fenced.
         let checked_epoch = if is_leader { leader_epoch } else { i32::MAX };
         let stored = self.for_leader(checked_epoch)?;
-        let state = ShareState { ranges: stored.ranges.iter().copied().collect(), ..summary(stored) };
-        if !is_leader || stored.leader_epoch_max == leader_epoch {
-            return Ok((None, state));
+        let mut state = self.summary(stored, is_extended);
+        if is_extended {
+            state.ranges = stored.ranges.iter().copied().collect();
+            state.extra.holds = stored.holds.iter().cloned().collect();
+            state.extra.advanced = stored.advanced.iter().copied().collect();
+        } else {
+            state.ranges = stored.ranges_for_kafka(self.capacity());
         }
-        let fence = ShareUpdateValue { leader_epoch, ..unchanged(stored) };
-        Ok((Some(self.record(stored, fence)), state))
+        let needs_origin = is_extended && stored.origin == 0;
+        if !is_leader || (stored.leader_epoch_max == leader_epoch && !needs_origin) {
+            return Ok((Vec::new(), state));
+        }
+        let mut change = ShareState::default();
+        if needs_origin {
+            // The offset of this record identifies the state, because no other record has it.
+            change.extra.origin = self.shard.last_offset + 1;
+            state.extra.origin = change.extra.origin;
+        }
+        let fence = ShareUpdateValue { leader_epoch, ..stored.unchanged() };
+        Ok((self.records(stored, fence, &change), state))
+    }
+
+    /// The state without its lists.
+    fn summary(&self, stored: &Stored, is_extended: bool) -> ShareState {
+        let header = &stored.header;
+        let extra =
+            Extra { origin: stored.origin, room: self.room(), totals: stored.totals, ..Extra::default() };
+        ShareState {
+            state_epoch: header.state_epoch,
+            leader_epoch: header.leader_epoch,
+            start: header.start_offset,
+            finished: header.delivery_complete_count,
+            ranges: Vec::new(),
+            extra: if is_extended { extra } else { Extra::default() },
+        }
+    }
+
+    fn room(&self) -> Room {
+        if self.shard.bytes < self.limits.memory_max { Room::Free } else { Room::Full }
+    }
+
+    fn capacity(&self) -> Capacity {
+        Capacity::of(self.key, self.limits)
     }
 
     fn initialize(&self, state_epoch: i32, start: i64) -> Result<Option<ShareStateRecord>, StateRefusal> {
@@ -96,8 +144,8 @@ impl<'a> Decision<'a> {
             }
             // A late copy of the first request is ignored. In Kafka, it makes the group skip to the end of
             // the partition.
-            let is_late_copy =
-                stored.header.state_epoch == state_epoch && start == NO_START && stored.updates > 0;
+            let is_in_use = stored.updates > 0 || stored.origin != 0;
+            let is_late_copy = stored.header.state_epoch == state_epoch && start == NO_START && is_in_use;
             if is_late_copy {
                 return Ok(None);
             }
@@ -113,7 +161,7 @@ impl<'a> Decision<'a> {
             delivery_complete_count: if start == NO_START { -1 } else { 0 },
             create_timestamp: self.now.wall_ms,
             write_timestamp: self.now.wall_ms,
-            state_batches: Vec::new(),
+            ..ShareSnapshotValue::default()
         };
         Ok(Some(ShareStateRecord::Snapshot(self.key.clone(), Some(snapshot))))
     }
@@ -132,12 +180,13 @@ impl<'a> Decision<'a> {
         }
     }
 
-    fn write(&self, change: &ShareState) -> Result<ShareStateRecord, StateRefusal> {
+    fn write(&self, change: &ShareState) -> Result<Vec<ShareStateRecord>, StateRefusal> {
         check_not_negative(change.state_epoch, NEGATIVE_STATE_EPOCH)?;
         let stored = self.for_leader(change.leader_epoch)?;
         let header = &stored.header;
         // Kafka accepts a higher epoch, but it can only be from a deleted group with the same id.
-        if header.state_epoch != change.state_epoch {
+        let has_other_origin = change.extra.origin != 0 && change.extra.origin != stored.origin;
+        if header.state_epoch != change.state_epoch || has_other_origin {
             return Err(ErrorCode::FencedStateEpoch.into());
         }
         if !change.ranges.iter().all(StateRange::is_valid) {
@@ -155,31 +204,47 @@ impl<'a> Decision<'a> {
                 Ordering::Equal => change.finished.max(header.delivery_complete_count),
                 Ordering::Greater => change.finished,
             },
-            state_batches: ranges.iter().map(|range| (*range).into()).collect(),
-            ..unchanged(stored)
+            ..stored.unchanged()
         };
-        Ok(self.record(stored, update))
+        let ranges = ranges.iter().copied().collect();
+        let merged = ShareState { ranges, extra: change.extra.clone(), ..ShareState::default() };
+        Ok(self.records(stored, update, &merged))
     }
 
-    /// The record for an update. After many updates it is a snapshot that contains the update, if that fits
-    /// into a batch.
-    fn record(&self, stored: &Stored, update: ShareUpdateValue) -> ShareStateRecord {
+    /// The records for a change, with the numbers of `header`. After many updates, they include a snapshot.
+    fn records(
+        &self,
+        stored: &Stored,
+        mut header: ShareUpdateValue,
+        change: &ShareState,
+    ) -> Vec<ShareStateRecord> {
         assert!(
-            update.start_offset >= stored.header.start_offset,
+            header.start_offset >= stored.header.start_offset,
             "invariant 47: the stored start offset went from {} back to {}",
             stored.header.start_offset,
-            update.start_offset
+            header.start_offset
         );
-        if stored.updates < self.limits.settings.updates_per_snapshot {
-            return ShareStateRecord::Update(self.key.clone(), update);
+        let capacity = self.capacity();
+        let mut records = Vec::new();
+        let mut is_packed = stored.has_packed_ranges;
+        if stored.needs_snapshot(capacity, self.limits) {
+            if stored.entries() <= COPIED_ENTRIES_MAX {
+                // As in Kafka, the snapshot contains the change.
+                let mut changed = stored.clone();
+                for update in stored.updates(header, change, is_packed, capacity) {
+                    changed.apply_update(update);
+                }
+                changed.header.create_timestamp = self.now.wall_ms;
+                return changed.snapshot(self.key, capacity, self.now.wall_ms);
+            }
+            records = stored.snapshot(self.key, capacity, self.now.wall_ms);
+            header.snapshot_epoch = header.snapshot_epoch.wrapping_add(1);
+            is_packed = stored.ranges.len() > capacity.ranges;
         }
-        let mut changed = stored.clone();
-        changed.apply(update.clone());
-        if !changed.fits_snapshot(self.key, self.limits) {
-            return ShareStateRecord::Update(self.key.clone(), update);
+        for update in stored.updates(header, change, is_packed, capacity) {
+            records.push(ShareStateRecord::Update(self.key.clone(), update));
         }
-        changed.header.create_timestamp = self.now.wall_ms;
-        ShareStateRecord::Snapshot(self.key.clone(), Some(changed.next_snapshot(self.now.wall_ms)))
+        records
     }
 }
 
@@ -187,28 +252,4 @@ const NEGATIVE_STATE_EPOCH: &str = "The state epoch cannot be a negative number.
 
 fn check_not_negative(number: i32, message: &str) -> Result<(), StateRefusal> {
     if number < 0 { Err(StateRefusal::new(ErrorCode::InvalidRequest, message)) } else { Ok(()) }
-}
-
-/// The state without its ranges.
-fn summary(stored: &Stored) -> ShareState {
-    let header = &stored.header;
-    ShareState {
-        state_epoch: header.state_epoch,
-        leader_epoch: header.leader_epoch,
-        start: header.start_offset,
-        finished: header.delivery_complete_count,
-        ranges: Vec::new(),
-    }
-}
-
-/// An update that changes nothing.
-fn unchanged(stored: &Stored) -> ShareUpdateValue {
-    let header = &stored.header;
-    ShareUpdateValue {
-        snapshot_epoch: header.snapshot_epoch,
-        leader_epoch: header.leader_epoch,
-        start_offset: header.start_offset,
-        delivery_complete_count: header.delivery_complete_count,
-        state_batches: Vec::new(),
-    }
 }

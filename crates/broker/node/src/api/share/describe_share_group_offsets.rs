@@ -4,8 +4,8 @@
 //! |---|---|
 //! | 1 | the lag: the number of offsets that are not finished (KIP-1226) |
 //!
-//! On request, Klamm adds the numbers of waiting, locked and dead records, which it gets from the leaders.
-//! The start offset is then the first unfinished one. The stored one, which Kafka reports, is from before the
+//! On request, Klamm adds the numbers of waiting, locked and dead records and lists of jobs, which it gets
+//! from the leaders. The start offset is then the first unfinished one. The stored one, which Kafka reports, is from before the
 //! last acknowledgement.
 
 use std::collections::BTreeMap;
@@ -20,11 +20,13 @@ use klamm_wire::describe_share_group_offsets::{
     DescribeShareGroupOffsetsRequestGroup as RequestGroup,
     DescribeShareGroupOffsetsRequestTopic as RequestTopic, DescribeShareGroupOffsetsResponseGroup as Group,
     DescribeShareGroupOffsetsResponsePartition as Partition, DescribeShareGroupOffsetsResponseTopic as Topic,
-    ShareRecordCounts,
+    ShareBacklog, ShareRecordCounts,
 };
+use klamm_wire::jobs::{Job, JobQuery, LIST_MAX};
 use klamm_wire::{ApiKey, DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
 
 use super::check_group;
+use super::leader::announcements::{self, ANNOUNCEMENT};
 use super::persister;
 use crate::api::own_requests::{Leader, leader_of};
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
@@ -56,19 +58,23 @@ const ONLY_OWN_COUNTS: i8 = 2;
 const COUNTS_TIMEOUT_MS: u32 = 3_000;
 
 pub async fn handle(
-    replicas: &ReplicaManager,
+    replicas: &Arc<ReplicaManager>,
     context: &RequestContext,
     request: DescribeShareGroupOffsetsRequest,
 ) -> DescribeShareGroupOffsetsResponse {
     let mut groups = Vec::new();
     // A request may name a large group often, so the number of partitions in the response is limited.
-    let mut room = replicas.common.access.response_max / size_of::<Partition>();
+    let query = request.klamm_query.first();
+    let jobs_max = query.map_or(0, |query| query.limit.clamp(0, LIST_MAX).unsigned_abs() as usize);
+    let mut room =
+        replicas.common.access.response_max / (size_of::<Partition>() + jobs_max * size_of::<Job>());
     for RequestGroup { group_id, topics } in request.groups {
         let describing = Describing {
             replicas,
             context,
             group_id: group_id.as_str().into(),
             counts: request.klamm_counts,
+            query,
         };
         let topics = describing.topics(topics).and_then(|topics| {
             let partitions = topics.iter().map(|topic| topic.partitions.len()).sum();
@@ -87,11 +93,12 @@ type States = BTreeMap<TopicIdPartition, Result<ShareState, StateRefusal>>;
 
 /// The description of one group.
 struct Describing<'a> {
-    replicas: &'a ReplicaManager,
+    replicas: &'a Arc<ReplicaManager>,
     context: &'a RequestContext,
     group_id: Arc<str>,
     /// The value of `klamm_counts` in the request.
     counts: i8,
+    query: Option<&'a JobQuery>,
 }
 
 /// A partition of the response, with its topic.
@@ -107,8 +114,11 @@ impl Describing<'_> {
     fn topics(&self, requested: Option<Vec<RequestTopic>>) -> Result<Vec<Topic>, ErrorCode> {
         let common = &self.replicas.common;
         let rights = self.replicas.common.rights(self.context);
-        let is_broker = self.counts == ONLY_OWN_COUNTS
+        let is_broker = matches!(self.counts, ONLY_OWN_COUNTS | ANNOUNCEMENT)
             && rights.quiet().allow(Operation::ClusterAction, Resource::Cluster);
+        if !is_broker && self.counts == ANNOUNCEMENT {
+            return Err(ErrorCode::ClusterAuthorizationFailed);
+        }
         if !is_broker {
             check_group(common, self.context, Operation::Describe, &self.group_id)?;
         }
@@ -160,9 +170,9 @@ impl Describing<'_> {
 
     /// Adds the offsets and counts that the request asks for.
     async fn fill(&self, mut topics: Vec<Topic>) -> Vec<Topic> {
-        let states =
-            if self.counts == ONLY_OWN_COUNTS { States::new() } else { self.add_offsets(&mut topics).await };
-        if matches!(self.counts, ALL_COUNTS | ONLY_OWN_COUNTS) {
+        let is_own = matches!(self.counts, ONLY_OWN_COUNTS | ANNOUNCEMENT);
+        let states = if is_own { States::new() } else { self.add_offsets(&mut topics).await };
+        if is_own || self.counts == ALL_COUNTS {
             self.add_counts(&mut topics).await;
         }
         if self.counts == ALL_COUNTS {
@@ -181,7 +191,7 @@ impl Describing<'_> {
         let mut requests = BTreeMap::new();
         for Entry { id, .. } in entries(topics) {
             if has_state && image.topics.partition(id.topic_id, id.partition).is_some() {
-                requests.insert(id, StateRequest::Summarize);
+                requests.insert(id, StateRequest::Summarize { is_extended: false });
             }
         }
         let states = persister::ask(&self.replicas.coordinators, &self.group_id, requests).await;
@@ -224,31 +234,43 @@ impl Describing<'_> {
 
     /// Moves start offsets past finished records, and removes the counts from before a reset.
     async fn refine(&self, topics: &mut [Topic], summaries: &States) {
-        // Only the whole state says which offsets are finished.
         let mut requests = BTreeMap::new();
-        for Entry { id, .. } in entries(topics) {
-            if let Some(Ok(summary)) = summaries.get(&id)
-                && summary.finished > 0
-            {
-                requests.insert(id, StateRequest::Read { leader_epoch: NO_LEADER });
+        for Entry { id, partition, .. } in entries(topics) {
+            let Some(Ok(summary)) = summaries.get(&id) else { continue };
+            partition.klamm_counts.retain(|counts| counts.state_epoch == summary.state_epoch);
+            // Only the whole state says which offsets are finished.
+            if summary.finished > 0 {
+                requests.insert(id, StateRequest::Read { leader_epoch: NO_LEADER, is_extended: false });
             }
         }
         let states = persister::ask(&self.replicas.coordinators, &self.group_id, requests).await;
         for Entry { id, partition, .. } in entries(topics) {
-            if let Some(Ok(summary)) = summaries.get(&id) {
-                partition.klamm_counts.retain(|counts| counts.state_epoch == summary.state_epoch);
-            }
             if let Some(Ok(state)) = states.get(&id) {
                 partition.start_offset = state.first_unfinished();
             }
         }
     }
 
+    /// The counts and the jobs of a share partition that this broker has loaded.
+    fn own_counts(&self, key: &SharePartitionKey) -> Option<ShareRecordCounts> {
+        if self.counts == ANNOUNCEMENT {
+            announcements::receive(self.replicas, key);
+        }
+        let now = self.replicas.common.now();
+        let share = self.replicas.shares.get(key)?;
+        let mut counts = counts_of(self.replicas.shares.metrics_of(&share, now.wall_ms)?);
+        if let Some(query) = self.query {
+            let mut leader = share.state.lock();
+            let (partition, log_end) = leader.active_with_end().ok()?;
+            counts.jobs = partition.jobs(query, log_end, now);
+        }
+        Some(counts)
+    }
+
     /// Adds the counts of the share partitions on this broker and, if the request wants all, those of other
     /// leaders.
     async fn add_counts(&self, topics: &mut [Topic]) {
         let common = &self.replicas.common;
-        let shares = &self.replicas.shares;
         let mut elsewhere: BTreeMap<Peer, Vec<RequestTopic>> = BTreeMap::new();
         for Entry { id, topic_name, partition } in entries(topics) {
             let key = SharePartitionKey {
@@ -256,9 +278,7 @@ impl Describing<'_> {
                 partition: id.partition,
                 group_id: self.group_id.clone(),
             };
-            if let Some(metrics) = shares.get(&key).and_then(|share| shares.metrics_of(&share)) {
-                partition.klamm_counts.push(counts_of(metrics));
-            }
+            partition.klamm_counts.extend(self.own_counts(&key));
             if self.counts == ALL_COUNTS
                 && let Leader::Elsewhere(peer) = leader_of(common, id)
             {
@@ -271,11 +291,9 @@ impl Describing<'_> {
         let mut calls = Vec::new();
         for (peer, topics) in elsewhere {
             let groups = vec![RequestGroup { group_id: self.group_id.to_string(), topics: Some(topics) }];
-            let request = DescribeShareGroupOffsetsRequest {
-                groups,
-                klamm_counts: ONLY_OWN_COUNTS,
-                ..Default::default()
-            };
+            let klamm_query = self.query.into_iter().cloned().collect();
+            let request =
+                DescribeShareGroupOffsetsRequest { groups, klamm_counts: ONLY_OWN_COUNTS, klamm_query };
             calls.push(common.host.peers.call(peer, Channel::Metrics, COUNTS_TIMEOUT_MS, request));
         }
         let mut found = BTreeMap::new();
@@ -309,16 +327,26 @@ fn entries(topics: &mut [Topic]) -> impl Iterator<Item = Entry<'_>> {
 }
 
 fn counts_of(metrics: ShareMetrics) -> ShareRecordCounts {
-    let ShareMetrics { counts, blocked, state_epoch, .. } = metrics;
+    let ShareMetrics { counts, blocked, state_epoch, oldest_due_age_ms, .. } = metrics;
+    let backlog = ShareBacklog {
+        due: counts.due,
+        oldest_due_age_ms,
+        scheduled: counts.scheduled,
+        held: counts.held,
+        unread: counts.unread,
+        pending_dead: counts.pending_dead,
+        late_schedules: counts.flawed.late_schedules,
+    };
     ShareRecordCounts {
         waiting: counts.waiting,
         locked: counts.locked,
         dead: counts.dead,
         expired: counts.expired,
-        invalid_headers: counts.invalid_headers,
+        invalid_headers: counts.flawed.invalid_headers,
         blocked_by: blocked.map_or("", |(limit, _)| limit.name()).to_owned(),
         blocked_offset: blocked.map_or(-1, |(_, offset)| offset),
         state_epoch,
-        ..Default::default()
+        backlog: vec![backlog],
+        jobs: Vec::new(),
     }
 }

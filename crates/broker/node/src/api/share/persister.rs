@@ -157,7 +157,7 @@ fn send<'a>(common: &'a Common, peer: Peer, group_id: &str, requests: Requests) 
         StateRequest::Read { .. } => call::<ReadShareGroupStateRequest>,
         StateRequest::Write(_) => call::<WriteShareGroupStateRequest>,
         StateRequest::Delete => call::<DeleteShareGroupStateRequest>,
-        StateRequest::Summarize => call::<ReadShareGroupStateSummaryRequest>,
+        StateRequest::Summarize { .. } => call::<ReadShareGroupStateSummaryRequest>,
     };
     let ids: Vec<_> = requests.iter().map(|(id, _)| *id).collect();
     let response = call(common, peer, group_id, requests);

@@ -4,21 +4,27 @@
 //! | version | adds |
 //! |---|---|
 //! | 2 | renewal of locks (KIP-1222) |
+//!
+//! A request with Klamm's actions on single jobs has no session and no acknowledgements.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::session::CLOSE;
+use klamm_coordinator::share::shard::contract::StateRefusal;
 use klamm_wire::share_acknowledge::{
     LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeTopicResponse,
 };
 use klamm_wire::{ApiKey, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
+use super::leader::actions;
 use super::leader::member::{Acknowledgements, Batch, Member, NewLeaders};
 use crate::api::{Api, Authorization, Cost, Listeners, Owner, handler};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, ResourceType};
 use crate::host::request::RequestContext;
+use crate::waiting::tasks::join_all;
 
 pub const API: Api = Api {
     key: ApiKey::ShareAcknowledge,
@@ -47,10 +53,40 @@ pub async fn handle(
 async fn acknowledge(
     replicas: &Arc<ReplicaManager>,
     context: &RequestContext,
-    request: ShareAcknowledgeRequest,
+    mut request: ShareAcknowledgeRequest,
 ) -> Result<ShareAcknowledgeResponse, ErrorCode> {
-    let member = Member::from_request(replicas, context, request.group_id, request.member_id)?;
-    replicas.shares.sessions.lock().advance(&member.key, request.share_session_epoch)?;
+    let member = Member::from_request(replicas, context, request.group_id.take(), request.member_id.take())?;
+    let mut partitions = request.topics.iter().flat_map(|topic| &topic.partitions);
+    let has_actions = partitions.any(|partition| !partition.klamm_actions.is_empty());
+    let outcomes =
+        if has_actions { act(&member, &request).await? } else { in_session(&member, &request).await? };
+    Ok(respond(&member, outcomes))
+}
+
+/// The result of each partition, with the outcomes of its actions.
+type Outcomes = BTreeMap<TopicIdPartition, (StateRefusal, Vec<i8>)>;
+
+async fn act(member: &Member<'_>, request: &ShareAcknowledgeRequest) -> Result<Outcomes, ErrorCode> {
+    let mut by_partition = BTreeMap::new();
+    for topic in &request.topics {
+        for partition in &topic.partitions {
+            let id = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
+            let is_repeated = by_partition.insert(id, partition.klamm_actions.as_slice()).is_some();
+            if is_repeated || !partition.acknowledgement_batches.is_empty() {
+                return Err(ErrorCode::InvalidRequest);
+            }
+        }
+    }
+    let applying = by_partition.iter().map(|(id, all)| Box::pin(actions::apply(member, *id, all)));
+    let results = join_all(applying.collect()).await.into_iter().map(|result| match result {
+        Ok(outcomes) => (ErrorCode::None.into(), outcomes),
+        Err(error) => (error.into(), Vec::new()),
+    });
+    Ok(by_partition.into_keys().zip(results).collect())
+}
+
+async fn in_session(member: &Member<'_>, request: &ShareAcknowledgeRequest) -> Result<Outcomes, ErrorCode> {
+    member.continue_session(&mut member.replicas.shares.sessions.lock(), request.share_session_epoch)?;
     let mut acknowledgements = Acknowledgements::default();
     for topic in &request.topics {
         for partition in &topic.partitions {
@@ -68,16 +104,20 @@ async fn acknowledge(
     }
     let closes_session = request.share_session_epoch == CLOSE;
     let outcomes = member.acknowledge(acknowledgements, closes_session).await;
+    Ok(outcomes.into_iter().map(|(id, outcome)| (id, (outcome, Vec::new()))).collect())
+}
+
+fn respond(member: &Member<'_>, outcomes: Outcomes) -> ShareAcknowledgeResponse {
     let mut responses = Vec::<ShareAcknowledgeTopicResponse>::new();
     let mut leaders = NewLeaders::default();
-    for (id, outcome) in outcomes {
-        let (leader_id, leader_epoch) = leaders.add(&member, id, outcome.error);
+    for (id, (outcome, klamm_outcomes)) in outcomes {
+        let (leader_id, leader_epoch) = leaders.add(member, id, outcome.error);
         let data = PartitionData {
             partition_index: id.partition,
             error_code: outcome.error.code(),
             error_message: outcome.message,
             current_leader: LeaderIdAndEpoch { leader_id, leader_epoch },
-            klamm_outcomes: Vec::new(),
+            klamm_outcomes,
         };
         match responses.last_mut().filter(|topic| topic.topic_id == id.topic_id) {
             Some(topic) => topic.partitions.push(data),
@@ -86,12 +126,12 @@ async fn acknowledge(
         }
     }
     let endpoints = leaders.endpoints.into_iter();
-    Ok(ShareAcknowledgeResponse {
+    ShareAcknowledgeResponse {
         acquisition_lock_timeout_ms: member.config.lock_duration_ms,
         responses,
         node_endpoints: endpoints
             .map(|(node_id, (host, port, rack))| NodeEndpoint { node_id, host, port, rack })
             .collect(),
         ..ShareAcknowledgeResponse::default()
-    })
+    }
 }

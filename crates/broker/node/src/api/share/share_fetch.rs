@@ -5,7 +5,7 @@
 //! | 2 | an exact limit of records (KIP-1206), renewal of locks (KIP-1222) |
 //!
 //! Acknowledgements are committed before records are acquired, so the response can have the next record of a
-//! key.
+//! key. A request with a [`Lease`] has no session and no acknowledgements.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +16,7 @@ use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::partition::Demand;
 use klamm_coordinator::share::session::{CLOSE, OPEN, SessionLimits};
 use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_wire::jobs::{LOCK_MAX_MS, Lease};
 use klamm_wire::share_fetch::{
     AcquiredRecords, LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareFetchableTopicResponse,
 };
@@ -69,7 +70,9 @@ async fn fetch(
 ) -> Result<Response<ShareFetchResponse>, ErrorCode> {
     let member = Member::from_request(replicas, context, request.group_id.take(), request.member_id.take())?;
     let (named, acknowledgements) = partitions_of(&request)?;
-    let ids = match update_session(&member, &request, &named) {
+    let lease = request.klamm_lease.first();
+    let ids = if lease.is_some() { Ok(distinct(named)) } else { update_session(&member, &request, &named) };
+    let ids = match ids {
         Err(error @ ErrorCode::ShareSessionLimitReached) => {
             let settings = "group.share.max.share.sessions and klamm.max.fetch.session.partitions";
             replicas
@@ -91,24 +94,16 @@ async fn fetch(
         Some(_) => (request.max_wait_ms, 0),
         None => (0, request.max_wait_ms.clamp(0, NO_ROOM_THROTTLE_MS)),
     };
-    let closes_session = request.share_session_epoch == CLOSE;
+    if request.share_session_epoch == OPEN {
+        member.orphan_locks(&ids);
+    }
+    let closes_session = request.share_session_epoch == CLOSE && lease.is_none();
     let outcomes = member.acknowledge(acknowledgements, closes_session).await;
     let quota_max = usage.and_then(Usage::fetch_bytes_max);
-    let max_bytes =
-        request.max_bytes.min(replicas.common.settings().fetch.max_bytes).min(quota_max.unwrap_or(i32::MAX));
-    let fetch = Fetch {
-        member: &member,
-        demand: Demand {
-            member_id: member.key.member_id.clone(),
-            max_records: request.max_records.into(),
-            is_exact: request.share_acquire_mode == RECORD_LIMIT,
-            batch_size: request.batch_size.into(),
-        },
-        min_bytes: request.min_bytes.min(max_bytes).into(),
-        max_bytes: max_bytes.into(),
-        deadline: context.now.mono.plus_ms(wait_ms.into()),
-    };
-    let mut fetched = fetch.run(ids, request.share_session_epoch).await;
+    let fetch = fetch_of(&member, &request, quota_max, wait_ms);
+    // Requests with a lease have no epoch that counts up.
+    let turn = if lease.is_some() { context.now.mono.0 as i32 } else { request.share_session_epoch };
+    let mut fetched = fetch.run(ids, turn).await;
     let bytes = quota_max.map(|_| fetched.iter().map(|part| PARTITION_BYTES + part.size_in_bytes()).sum());
     let admitted = usage.map(|usage| usage.admit_fetch(bytes));
     if admitted.is_some_and(|admitted| !admitted.is_admitted) {
@@ -118,9 +113,46 @@ async fn fetch(
             fetch.undo(&part);
         }
     }
+    fetch.store_locks(&mut fetched).await;
     let mut response = respond(&member, fetched, outcomes);
+    response.message.acquisition_lock_timeout_ms =
+        fetch.demand.lease_ms.unwrap_or(member.config.lock_duration_ms);
     response.message.throttle_time_ms = admitted.map_or(0, |admitted| admitted.throttle_ms).max(no_room_ms);
     Ok(response)
+}
+
+/// What a request asks for, within the limits of the broker and of its quota.
+fn fetch_of<'a>(
+    member: &'a Member<'a>,
+    request: &ShareFetchRequest,
+    quota_max: Option<i32>,
+    wait_ms: i32,
+) -> Fetch<'a> {
+    let broker_max = member.replicas.common.settings().fetch.max_bytes;
+    let max_bytes = request.max_bytes.min(broker_max).min(quota_max.unwrap_or(i32::MAX));
+    let lease = request.klamm_lease.first();
+    let lease_ms =
+        |lease: &Lease| if lease.lock_ms == 0 { member.config.lock_duration_ms } else { lease.lock_ms };
+    Fetch {
+        member,
+        demand: Demand {
+            member_id: member.key.member_id.clone(),
+            max_records: request.max_records.into(),
+            is_exact: request.share_acquire_mode == RECORD_LIMIT,
+            batch_size: request.batch_size.into(),
+            lease_ms: lease.map(lease_ms),
+        },
+        min_bytes: if lease.is_some() { 1 } else { request.min_bytes.min(max_bytes).into() },
+        max_bytes: max_bytes.into(),
+        deadline: member.context.now.mono.plus_ms(wait_ms.into()),
+        only_waits: lease.is_some_and(|lease| lease.only_waits),
+    }
+}
+
+fn distinct(mut ids: Vec<TopicIdPartition>) -> Vec<TopicIdPartition> {
+    ids.sort_unstable();
+    ids.dedup();
+    ids
 }
 
 /// The partitions that a request names, and its acknowledgements.
@@ -153,7 +185,16 @@ fn partitions_of(
     let is_invalid_renewal = request.is_renew_ack && asks_for_records;
     let acknowledges_in_new_session = request.share_session_epoch == OPEN && has_acknowledgements;
     let has_known_mode = matches!(request.share_acquire_mode, WHOLE_BATCHES | RECORD_LIMIT);
-    if is_invalid_renewal || acknowledges_in_new_session || !has_known_mode {
+    let has_valid_lease = match request.klamm_lease.as_slice() {
+        [] => true,
+        [lease] => {
+            (0..=LOCK_MAX_MS).contains(&lease.lock_ms)
+                && request.share_session_epoch == CLOSE
+                && !has_acknowledgements
+        }
+        _ => false,
+    };
+    if is_invalid_renewal || acknowledges_in_new_session || !has_known_mode || !has_valid_lease {
         return Err(ErrorCode::InvalidRequest);
     }
     Ok((named, acknowledgements))
@@ -181,7 +222,7 @@ fn update_session(
             return Ok(Vec::new());
         }
         epoch => {
-            sessions.advance(&member.key, epoch)?;
+            member.continue_session(&mut sessions, epoch)?;
             for topic in &request.forgotten_topics_data {
                 for &partition in &topic.partitions {
                     forgotten.push(TopicIdPartition { topic_id: topic.topic_id, partition });
@@ -200,6 +241,7 @@ fn respond(
     mut fetched: Vec<Fetched>,
     outcomes: BTreeMap<TopicIdPartition, StateRefusal>,
 ) -> Response<ShareFetchResponse> {
+    let klamm_has_records = fetched.iter().any(|part| part.has_records);
     {
         let mut sessions = member.replicas.shares.sessions.lock();
         fetched.retain(|part| {
@@ -252,7 +294,7 @@ fn respond(
     }
     let endpoints = leaders.endpoints.into_iter();
     let message = ShareFetchResponse {
-        acquisition_lock_timeout_ms: member.config.lock_duration_ms,
+        klamm_has_records,
         responses,
         node_endpoints: endpoints
             .map(|(node_id, (host, port, rack))| NodeEndpoint { node_id, host, port, rack })

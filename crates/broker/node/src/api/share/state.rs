@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::SharePartitionKey;
+use klamm_coordinator::share::extension::{Extra, Room};
+use klamm_coordinator::share::ranges::StateRange;
 use klamm_coordinator::share::shard::contract::{ShareState, StateRefusal, StateRequest, StateResponse};
 use klamm_wire::{ApiKey, Request};
 
@@ -154,18 +156,18 @@ state_api!(
 state_api!(
     READ: ReadShareGroupState 0..=0, ReadShareGroupStateRequest in read_share_group_state,
     ReadStateData, ReadStateResult,
-    StateRequest::Read { leader_epoch } => { leader_epoch: leader_epoch },
-    |data| StateRequest::Read { leader_epoch: data.leader_epoch },
+    StateRequest::Read { leader_epoch, is_extended } => { leader_epoch: leader_epoch, klamm_extended: is_extended },
+    |data| StateRequest::Read { leader_epoch: data.leader_epoch, is_extended: data.klamm_extended },
     |state| {
         state_epoch: state.state_epoch,
         start_offset: state.start,
-        state_batches: state.ranges.iter().map(|range| (*range).into()).collect()
+        state_batches: ranges_of(state).0.iter().map(|range| (*range).into()).collect(),
+        klamm_extension: state.extra.to_field(ranges_of(state).1)
     },
-    |result| ShareState {
-        state_epoch: result.state_epoch,
-        start: result.start_offset,
-        ranges: result.state_batches.into_iter().map(Into::into).collect(),
-        ..ShareState::default()
+    |result| {
+        let (extra, mut ranges) = Extra::from_field(result.klamm_extension);
+        ranges.extend(result.state_batches.into_iter().map(StateRange::from));
+        ShareState { state_epoch: result.state_epoch, start: result.start_offset, ranges, extra, ..ShareState::default() }
     }
 );
 
@@ -177,7 +179,8 @@ state_api!(
         leader_epoch: change.leader_epoch,
         start_offset: change.start,
         delivery_complete_count: change.finished,
-        state_batches: change.ranges.into_iter().map(Into::into).collect()
+        state_batches: change.ranges.into_iter().map(Into::into).collect(),
+        klamm_extension: change.extra.to_field(&[])
     },
     |data| StateRequest::Write(ShareState {
         state_epoch: data.state_epoch,
@@ -185,8 +188,10 @@ state_api!(
         start: data.start_offset,
         finished: data.delivery_complete_count,
         ranges: data.state_batches.into_iter().map(Into::into).collect(),
+        extra: Extra::from_field(data.klamm_extension).0,
     }),
-    |_| {}, |_| ShareState::default()
+    |state| { klamm_extension: state.extra.to_field(&[]) },
+    |result| ShareState { extra: Extra::from_field(result.klamm_extension).0, ..ShareState::default() }
 );
 
 state_api!(
@@ -200,12 +205,14 @@ state_api!(
     SUMMARIZE: ReadShareGroupStateSummary 0..=1,
     ReadShareGroupStateSummaryRequest in read_share_group_state_summary,
     ReadStateSummaryData, ReadStateSummaryResult,
-    StateRequest::Summarize => {}, |_| StateRequest::Summarize,
+    StateRequest::Summarize { is_extended } => { klamm_extended: is_extended },
+    |data| StateRequest::Summarize { is_extended: data.klamm_extended },
     |state| {
         state_epoch: state.state_epoch,
         leader_epoch: state.leader_epoch,
         start_offset: state.start,
-        delivery_complete_count: state.finished
+        delivery_complete_count: state.finished,
+        klamm_extension: state.extra.to_field(&[])
     },
     |result| ShareState {
         state_epoch: result.state_epoch,
@@ -213,8 +220,14 @@ state_api!(
         start: result.start_offset,
         finished: result.delivery_complete_count,
         ranges: Vec::new(),
+        extra: Extra::from_field(result.klamm_extension).0,
     }
 );
+
+/// The ranges of a response in Kafka's form, and the packed ones. An extended reader gets all of them packed.
+fn ranges_of(state: &ShareState) -> (&[StateRange], &[StateRange]) {
+    if state.extra.room == Room::OneRecord { (&state.ranges, &[]) } else { (&[], &state.ranges) }
+}
 
 /// Lets the coordinators decide all partitions, then waits for their commits.
 async fn answer(

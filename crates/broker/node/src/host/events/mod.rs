@@ -33,7 +33,7 @@ pub use line::Severity;
 pub use metadata::MetadataEvent;
 pub use remote::{BackupEvent, RemoteEvent, RemoteFault, RemoteWork};
 pub use requests::RequestEvent;
-pub use shares::ShareEvent;
+pub use shares::{ShareEvent, ShareTrouble};
 pub use storage::{MoveWait, StorageEvent};
 
 /// Maximum number of events that wait for the server. Further ones are dropped.

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use klamm_base::{ErrorCode, TopicPartition};
+use klamm_coordinator::share::partition::{Flaw, Limit};
 
 use super::line::Severity;
 use crate::host::fault::CoordinatorLogFault;
@@ -36,13 +37,75 @@ pub enum ShareEvent {
         offsets: (i64, i64),
         why: String,
     },
+    Trouble {
+        group_id: String,
+        partition: String,
+        trouble: ShareTrouble,
+    },
+}
+
+/// Why jobs are not delivered as their producers expect.
+#[derive(Clone, Debug)]
+pub enum ShareTrouble {
+    /// Unfinished records were removed from the log.
+    Expired { count: i64 },
+    /// Records have times that are not kept. `offset` and `flaw` are those of the latest one.
+    Flawed { count: i64, offset: i64, flaw: Flaw, has_dead_letters: bool },
+    /// `offset` is the oldest unfinished one.
+    Blocked { limit: Limit, offset: i64 },
+    /// The dead records from `offset` on wait, because of the settings of their topic.
+    UnusableTopic { offset: i64, why: String },
+}
+
+impl fmt::Display for ShareTrouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ShareTrouble::Expired { count } => {
+                write!(f, "retention, compaction or a deletion has removed {count} unfinished records")
+            }
+            ShareTrouble::Flawed { count, offset, flaw, has_dead_letters } => {
+                let result = match flaw {
+                    _ if *has_dead_letters => "They become dead letters.",
+                    Flaw::InvalidHeader => {
+                        "The group has no dead-letter topic, so the record waits for `klamm group run-now` or \
+                         `klamm group cancel`."
+                    }
+                    Flaw::AfterMaximum | Flaw::AfterRetention => {
+                        "The group has no dead-letter topic, so the record waits for its time, unless retention \
+                         removes it first."
+                    }
+                };
+                let cause = flaw.text();
+                write!(
+                    f,
+                    "{count} records have a time that is not kept, such as offset {offset}. {cause} {result}"
+                )
+            }
+            ShareTrouble::Blocked { limit, offset } => {
+                let remedy = match limit {
+                    Limit::Ranges => "Only a share coordinator of Klamm can store more",
+                    _ => "Raise that setting, or cancel waiting records",
+                };
+                let limit = limit.name();
+                write!(
+                    f,
+                    "later records are held back at the limit {limit}; the oldest unfinished offset is {offset}. {remedy}"
+                )
+            }
+            ShareTrouble::UnusableTopic { offset, why } => {
+                write!(f, "the dead records from offset {offset} on wait for their letters: {why}")
+            }
+        }
+    }
 }
 
 impl ShareEvent {
     pub fn severity(&self) -> Severity {
         match self {
             ShareEvent::StateUnreadable { .. } | ShareEvent::NoDeadLetters { .. } => Severity::Error,
-            ShareEvent::StateLeftOut { .. } | ShareEvent::Failed { .. } => Severity::Warn,
+            ShareEvent::StateLeftOut { .. } | ShareEvent::Failed { .. } | ShareEvent::Trouble { .. } => {
+                Severity::Warn
+            }
         }
     }
 
@@ -52,7 +115,7 @@ impl ShareEvent {
             ShareEvent::StateUnreadable { .. } | ShareEvent::StateLeftOut { .. } => {
                 "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime"
             }
-            ShareEvent::Failed { .. } | ShareEvent::NoDeadLetters { .. } => {
+            ShareEvent::Failed { .. } | ShareEvent::NoDeadLetters { .. } | ShareEvent::Trouble { .. } => {
                 "kafka.server.share.SharePartition"
             }
         }
@@ -80,6 +143,9 @@ impl fmt::Display for ShareEvent {
                 f,
                 "share group {group_id} gives up dead records of {partition} from offset {first} to {last}: {why}"
             ),
+            ShareEvent::Trouble { group_id, partition, trouble } => {
+                write!(f, "share group {group_id} in {partition}: {trouble}")
+            }
         }
     }
 }

@@ -194,7 +194,13 @@ impl Partition {
     fn exchange(&self, cleaned: &Cleaned) -> Option<DeletedSegments> {
         let mut state = self.lock();
         state.check_log().ok()?;
+        self.counters.compactions.fetch_add(1, Ordering::Relaxed);
         state.log.exchange(cleaned)
+    }
+
+    /// A number that changes whenever compaction may have removed records.
+    pub fn compactions(&self) -> u64 {
+        self.counters.compactions.load(Ordering::Relaxed)
     }
 }
 

@@ -89,6 +89,11 @@ impl Partition {
         self.lock().log.ends().log_start
     }
 
+    /// The records below this offset are only in remote storage.
+    pub fn local_log_start(&self) -> i64 {
+        self.lock().log.ends().local_log_start
+    }
+
     /// The claimed log start, while the log begins before it.
     fn claimed_start(&self) -> Option<NewStart> {
         let state = self.lock();

@@ -2,15 +2,15 @@
 //!
 //! ```text
 //! from      on                                                          to
-//! -         the first fetch                                             Loading
+//! -         the first request, or an announcement                       Loading
 //! Loading   the coordinator has returned the state                      Active
 //! Active    the group's last session on this broker ends                Active, and needs validation
 //! any       another broker leads, a read or write of the state fails    Gone
-//! Active    no session, record in flight, dead record or index          Gone
+//! Active    an administrator has reset or deleted the state             Gone
 //! ```
 //!
-//! An administrator may change the state of a group without members, and no request tells the leaders about
-//! that. So after the group's last session, a share partition is validated: it is compared with the state of
+//! An administrator may change the state of a group without members, and the leaders only learn about that a moment
+//! later. So after the group's last session, a share partition is validated: it is compared with the state of
 //! the coordinator.
 
 use std::collections::VecDeque;
@@ -59,8 +59,7 @@ pub struct LeaderState {
     pub is_scanning: bool,
     /// Whether a task writes dead letters.
     pub writes_dead_letters: bool,
-    /// When the upkeep checks settings, log start and sessions.
-    pub check_at: Mono,
+    pub watch: Watch,
     /// When the upkeep visits the share partition next; `Mono::ZERO` means at once.
     pub visit_at: Mono,
     /// Requests that wait for a write. One of them begins the next write.
@@ -73,6 +72,28 @@ pub struct LeaderState {
     ends: Ends,
     /// The memory of the index, as far as it is counted in the total of the broker.
     pub(super) index_bytes: usize,
+}
+
+/// What the rounds remember about a share partition.
+#[derive(Default)]
+pub struct Watch {
+    /// The value of `Partition::compactions` up to which the index is verified.
+    pub compactions: u64,
+    /// Only known without an index.
+    pub oldest: Option<Oldest>,
+    /// The numbers of expired records and of flawed times that the log has reported.
+    pub expired: i64,
+    pub flawed: i64,
+    /// The log gets no further line before the first time, and none about a limit before the second one.
+    pub quiet_until: Mono,
+    pub limit_quiet_until: Mono,
+}
+
+/// The first available record, and the timestamp of its batch.
+#[derive(Clone, Copy)]
+pub struct Oldest {
+    pub offset: i64,
+    pub timestamp: i64,
 }
 
 /// The offsets of the partition up to which consumers may read (invariant 9).
@@ -100,7 +121,7 @@ impl LeaderShare {
             is_loading: false,
             is_scanning: false,
             writes_dead_letters: false,
-            check_at: Mono::NEVER,
+            watch: Watch::default(),
             visit_at: Mono::NEVER,
             committers: Vec::new(),
             fetches: VecDeque::new(),
@@ -131,29 +152,33 @@ impl LeaderState {
         }
     }
 
-    /// The share partition if it may deliver records.
-    ///
-    /// # Errors
-    /// Why it was dropped.
-    pub fn delivering(&mut self) -> Result<Option<&mut SharePartition>, ErrorCode> {
-        match &mut self.phase {
-            Phase::Gone(error) => Err(*error),
-            Phase::Active(partition) if !self.needs_validation => Ok(Some(partition)),
-            _ => Ok(None),
+    /// Like [`LeaderState::active`], with the offset up to which the group may read.
+    pub fn active_with_end(&mut self) -> Result<(&mut SharePartition, i64), ErrorCode> {
+        let ends = self.ends;
+        let partition = self.active()?;
+        let end = ends.for_group(partition);
+        Ok((partition, end))
+    }
+
+    /// Why the share partition was dropped, if it was.
+    pub fn dropped_with(&self) -> Option<ErrorCode> {
+        match self.phase {
+            Phase::Gone(error) => Some(error),
+            Phase::Loading | Phase::Active(_) => None,
         }
+    }
+
+    /// Whether the leader may change the state on its own. Without an origin, a write could reach the state of a
+    /// new group with the same name.
+    pub fn may_write(&self) -> bool {
+        matches!(&self.phase, Phase::Active(partition) if partition.has_origin() || !self.needs_validation)
     }
 
     /// Has the next fetch compare the state with the coordinator's.
     pub fn invalidate(&mut self) {
         self.needs_validation = true;
         self.wakes_all = true;
-        self.check_at = Mono::ZERO;
         self.invalidations += 1;
-    }
-
-    /// The offset up to which the group may read.
-    pub fn end(&self, partition: &SharePartition) -> i64 {
-        self.ends.for_group(partition)
     }
 
     /// Ends never move back during a leadership, but threads may report them in any order.
@@ -169,16 +194,16 @@ impl LeaderState {
         if self.needs_validation || partition.has_index() {
             return None;
         }
-        partition.plan(max_records).filter(|plan| plan.first < self.end(partition))
+        partition.plan(max_records).filter(|plan| plan.first < self.ends.for_group(partition))
     }
 
     /// Where to read ahead, if the log has unread records and the index has room.
     pub fn scan_request(&self, has_memory: bool) -> Option<ScanRequest> {
         let Phase::Active(partition) = &self.phase else { return None };
-        if self.needs_validation {
-            return None;
-        }
-        partition.scan_request(has_memory).filter(|request| request.offset < self.end(partition))
+        // Reading ahead can archive offsets. Leases have no session that would validate the state first.
+        partition
+            .scan_request(self.ends.for_group(partition), has_memory)
+            .filter(|_| self.may_write() || partition.has_leases())
     }
 
     pub fn add_fetch(&mut self, gather: Arc<Gather>) {
@@ -236,10 +261,10 @@ impl LeaderState {
         }
         let partition = self.active().ok()?;
         partition.follow_clock(now);
-        let mut next_event = partition.next_expiry();
+        let mut next_event = partition.next_lock_event();
         let mut has_records = false;
         if has_fetch && partition.has_index() {
-            match partition.next_due_ms() {
+            match partition.next_due_ms(now.wall_ms) {
                 Some(due_ms) if due_ms <= now.wall_ms => has_records = true,
                 Some(due_ms) => next_event = next_event.min(now.mono.plus_ms(due_ms - now.wall_ms)),
                 None => {}
@@ -248,10 +273,11 @@ impl LeaderState {
             let end = ends.for_group(partition);
             has_records = partition.next_offset().is_some_and(|offset| offset < end);
         }
-        if has_records && !self.needs_validation {
+        // The end of a load wakes all fetches.
+        if has_records && !self.is_loading {
             self.wake_for_records(wakes);
         }
-        let visit_at = if self.needs_task(has_memory) { Mono::ZERO } else { next_event.min(self.check_at) };
+        let visit_at = if self.needs_task(has_memory) { Mono::ZERO } else { next_event };
         if visit_at >= self.visit_at {
             return None;
         }

@@ -6,6 +6,7 @@
 //! partition, the agenda.
 
 mod leader_share;
+mod metrics;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -14,20 +15,28 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
 use klamm_coordinator::share::SharePartitionKey;
-use klamm_coordinator::share::partition::{Counts, Limit};
 use klamm_coordinator::share::session::{SessionKey, ShareSessions};
 use klamm_coordinator::timers::Timers;
 
-pub use self::leader_share::{LeaderShare, LeaderState, Phase};
+pub use self::leader_share::{LeaderShare, LeaderState, Oldest, Phase};
+pub use self::metrics::{ShareMetrics, SharesMetrics};
 use crate::host::request::Connection;
 use crate::partitions::{Partition, Partitions};
 use crate::waiting::gather::Wakes;
+
+/// Time between two rounds over all share partitions, and the number of rounds from one thorough one to the next.
+const ROUND_MS: i64 = 1_000;
+const ROUNDS_PER_THOROUGH: u64 = 30;
 
 /// The share partitions and share sessions of a broker.
 pub struct Shares {
     pub sessions: Mutex<ShareSessions>,
     /// Number of acknowledged offsets by type.
     pub acknowledged: [AtomicU64; 5],
+    /// The share partitions of this broker's coordinators that their leaders have loaded.
+    pub announced: Mutex<BTreeMap<SharePartitionKey, Announced>>,
+    /// The broker is about to stop, and will close all connections.
+    is_stopping: AtomicBool,
     table: RwLock<BTreeMap<SharePartitionKey, Arc<LeaderShare>>>,
     /// False until the first share partition is loaded, so that other brokers pay one atomic read for each
     /// append.
@@ -35,7 +44,7 @@ pub struct Shares {
     agenda: Mutex<Agenda>,
     /// The first timer of the agenda, in microseconds.
     next_due: AtomicU64,
-    /// The number of share partitions to visit and of closed connections in the agenda.
+    /// The number of share partitions to visit, of closed connections and of due rounds in the agenda.
     ready: AtomicUsize,
     /// The last number that [`Shares::connection_number`] has drawn.
     last_connection: AtomicU64,
@@ -54,6 +63,12 @@ struct Agenda {
     order: VecDeque<SharePartitionKey>,
     /// The numbers of closed connections, whose sessions must be closed too.
     closed: Vec<u64>,
+    /// When the next round is due; `None` while the cluster has no share groups.
+    round_at: Option<Mono>,
+    is_round_due: bool,
+    rounds: u64,
+    /// The metadata has changed since the last round.
+    has_new_image: bool,
 }
 
 impl Agenda {
@@ -66,28 +81,39 @@ impl Agenda {
     fn take_due(&mut self) -> Option<SharePartitionKey> {
         self.due.take(&self.order.pop_front()?)
     }
+
+    fn take_round(&mut self) -> Option<Round> {
+        if !std::mem::take(&mut self.is_round_due) {
+            return None;
+        }
+        self.rounds += 1;
+        let is_thorough = self.rounds.is_multiple_of(ROUNDS_PER_THOROUGH);
+        Some(Round { has_new_image: std::mem::take(&mut self.has_new_image), is_thorough })
+    }
 }
 
-/// A share partition in the metrics.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShareMetrics {
-    pub key: SharePartitionKey,
-    pub topic: Arc<str>,
-    pub state_epoch: i32,
-    pub counts: Counts,
-    /// The limit that keeps later records back, with the oldest unfinished offset.
-    pub blocked: Option<(Limit, i64)>,
+/// What a leader was told about a share partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Announced {
+    /// The state epoch and the origin.
+    pub state: (i32, i64),
+    pub leader_epoch: i32,
 }
 
-/// Share groups at the leaders of this broker.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SharesMetrics {
-    pub partitions: Vec<ShareMetrics>,
-    pub sessions: usize,
-    pub session_partitions: usize,
-    pub index_bytes: usize,
-    /// Number of acknowledged offsets by type: gap, accept, release, reject, renew.
-    pub acknowledged: [u64; 5],
+/// A periodic visit of all share partitions.
+#[derive(Clone, Copy, Debug)]
+pub struct Round {
+    pub has_new_image: bool,
+    /// The round also makes the checks that need requests.
+    pub is_thorough: bool,
+}
+
+/// What the upkeep does in one turn.
+pub struct Work {
+    pub visit: Option<Arc<LeaderShare>>,
+    /// The sessions whose connections are closed, with their ids.
+    pub disconnected: Vec<(SessionKey, u64)>,
+    pub round: Option<Round>,
 }
 
 impl Shares {
@@ -95,6 +121,8 @@ impl Shares {
         Shares {
             sessions: Mutex::default(),
             acknowledged: Default::default(),
+            announced: Mutex::default(),
+            is_stopping: AtomicBool::new(false),
             table: RwLock::default(),
             is_used: AtomicBool::new(false),
             agenda: Mutex::default(),
@@ -157,6 +185,20 @@ impl Shares {
         }
     }
 
+    /// Notes new metadata of a cluster that has share groups. The first call begins the rounds.
+    pub fn note_image(&self, now: Mono) {
+        let mut agenda = self.agenda.lock();
+        agenda.has_new_image = true;
+        let round_at = *agenda.round_at.get_or_insert(now.plus_ms(ROUND_MS));
+        self.next_due.fetch_min(round_at.0, Ordering::AcqRel);
+    }
+
+    /// From now on, closed connections end no locks: their members are still at work, and the next leader continues
+    /// the locks.
+    pub fn begin_stop(&self) {
+        self.is_stopping.store(true, Ordering::SeqCst);
+    }
+
     /// Tells the share partitions of a partition that its high watermark may have moved.
     pub fn progressed(&self, partition: &Partition, now: Now, wakes: &mut Wakes) {
         if !self.is_used.load(Ordering::Acquire) {
@@ -188,40 +230,13 @@ impl Shares {
         self.index_bytes.load(Ordering::Relaxed) < self.index_bytes_max
     }
 
-    /// The metrics of the broker, and those of at most `max` share partitions.
-    pub fn metrics(&self, max: usize) -> SharesMetrics {
-        let (sessions, session_partitions) = self.sessions.lock().counts();
-        SharesMetrics {
-            partitions: self.all().iter().filter_map(|share| self.metrics_of(share)).take(max).collect(),
-            sessions,
-            session_partitions,
-            index_bytes: self.index_bytes.load(Ordering::Relaxed),
-            acknowledged: self.acknowledged.each_ref().map(|count| count.load(Ordering::Relaxed)),
-        }
-    }
-
-    /// `None` until the share partition is loaded.
-    pub fn metrics_of(&self, share: &LeaderShare) -> Option<ShareMetrics> {
-        let leader = share.state.lock();
-        let Phase::Active(partition) = &leader.phase else { return None };
-        let has_unread = partition.scanned_end().is_some_and(|end| end < leader.end(partition));
-        // The limits of the index only hold back records that are not read yet. The limit of ranges also
-        // holds back records in the index.
-        let limit =
-            partition.reached_limit(self.has_memory()).filter(|limit| has_unread || *limit == Limit::Ranges);
-        let blocked = limit.map(|limit| (limit, partition.start()));
-        Some(ShareMetrics {
-            key: share.key.clone(),
-            topic: share.topic.clone(),
-            state_epoch: partition.state_epoch(),
-            counts: partition.counts(),
-            blocked,
-        })
-    }
-
     /// The number under which sessions know a connection. It gets one with its first session, and has 0 until
     /// then.
     pub fn connection_number(&self, connection: &Connection) -> u64 {
+        let known = connection.share_number.load(Ordering::Acquire);
+        if known != 0 {
+            return known;
+        }
         let new = self.last_connection.fetch_add(1, Ordering::Relaxed) + 1;
         match connection.share_number.compare_exchange(0, new, Ordering::AcqRel, Ordering::Acquire) {
             Ok(_) => new,
@@ -232,7 +247,7 @@ impl Shares {
     /// Has the upkeep close the sessions of a connection. Returns false if it has opened none.
     pub fn connection_closed(&self, connection: &Connection) -> bool {
         let number = connection.share_number.load(Ordering::Acquire);
-        if number == 0 {
+        if number == 0 || self.is_stopping.load(Ordering::SeqCst) {
             return false;
         }
         let mut agenda = self.agenda.lock();
@@ -253,7 +268,13 @@ impl Shares {
             agenda.make_due(key);
             self.note_ready(&agenda);
         }
-        self.next_due.store(agenda.timers.next().unwrap_or(Mono::NEVER).0, Ordering::Release);
+        if agenda.round_at.is_some_and(|at| at <= now) {
+            agenda.round_at = Some(now.plus_ms(ROUND_MS));
+            agenda.is_round_due = true;
+            self.note_ready(&agenda);
+        }
+        let next_due = [agenda.timers.next(), agenda.round_at].into_iter().flatten().min();
+        self.next_due.store(next_due.unwrap_or(Mono::NEVER).0, Ordering::Release);
     }
 
     /// How much [`Shares::take_work`] has left. One atomic read.
@@ -261,22 +282,24 @@ impl Shares {
         self.ready.load(Ordering::SeqCst)
     }
 
-    /// Removes and returns the next share partition to visit, and the sessions whose connections are closed.
-    pub fn take_work(&self) -> (Option<Arc<LeaderShare>>, Vec<(SessionKey, u64)>) {
+    /// Removes and returns what the upkeep does next.
+    pub fn take_work(&self) -> Work {
         let mut agenda = self.agenda.lock();
         let due = agenda.take_due();
         let closed = std::mem::take(&mut agenda.closed);
+        let round = agenda.take_round();
         self.note_ready(&agenda);
         drop(agenda);
-        let mut sessions = Vec::new();
+        let mut disconnected = Vec::new();
         for number in closed {
-            sessions.extend(self.sessions.lock().of_connection(number));
+            disconnected.extend(self.sessions.lock().of_connection(number));
         }
-        (due.and_then(|key| self.get(&key)), sessions)
+        Work { visit: due.and_then(|key| self.get(&key)), disconnected, round }
     }
 
     fn note_ready(&self, agenda: &Agenda) {
-        self.ready.store(agenda.order.len() + agenda.closed.len(), Ordering::SeqCst);
+        let ready = agenda.order.len() + agenda.closed.len() + usize::from(agenda.is_round_due);
+        self.ready.store(ready, Ordering::SeqCst);
     }
 
     /// The share partitions of all groups that read a partition.

@@ -15,6 +15,7 @@ use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
+use crate::partitions::remote::is_store_error;
 use crate::partitions::shares::LeaderShare;
 
 /// Maximum number of reads of one partition that find nothing for the member, before other requests may run.
@@ -42,16 +43,19 @@ enum Outcome {
     TryAgain,
 }
 
+/// How the share partition chooses records.
+#[derive(Clone, Copy)]
+struct Choice {
+    has_index: bool,
+    has_orphaned_locks: bool,
+}
+
 impl Acquiring<'_> {
     /// Returns an empty delivery if the partition has no records for the member now.
     pub async fn run(&self) -> Result<Delivery, ErrorCode> {
         for _ in 0..EMPTY_READS_MAX {
-            if !self.prepare() {
-                break;
-            }
-            let outcome =
-                if self.config.queue.is_some() { self.by_index().await } else { self.by_log().await };
-            match outcome {
+            let Some(choice) = self.prepare() else { break };
+            match self.attempt(choice).await {
                 Ok(Outcome::Delivered(delivery)) => return Ok(delivery),
                 Ok(Outcome::Nothing) => break,
                 Ok(Outcome::TryAgain) => {}
@@ -69,20 +73,55 @@ impl Acquiring<'_> {
         Ok(Delivery::default())
     }
 
-    /// Updates the settings of the share partition if they differ from those of the fetch. Returns false if
+    /// Updates the settings of the share partition if they differ from those of the fetch. Returns `None` if
     /// the share partition may not deliver records, or if the settings of the fetch are outdated.
-    fn prepare(&self) -> bool {
-        let has_same_config = match self.share.state.lock().delivering() {
-            Ok(Some(partition)) => **partition.config() == **self.config,
-            _ => return false,
+    fn prepare(&self) -> Option<Choice> {
+        let choice_of = |partition: &SharePartition| Choice {
+            has_index: partition.has_index(),
+            has_orphaned_locks: partition.has_orphaned_locks(),
         };
-        if has_same_config {
-            return true;
+        {
+            let mut leader = self.share.state.lock();
+            // A lease needs no validation, because it is written to the coordinator before it is delivered.
+            let may_deliver = !leader.needs_validation || self.demand.lease_ms.is_some();
+            let partition = leader.active().ok().filter(|_| may_deliver)?;
+            if **partition.config() == **self.config {
+                return Some(choice_of(partition));
+            }
         }
         // Either of the two may have the older settings.
         let newest = self.replicas.common.share_group_config(&self.share.key.group_id);
-        self.change(&mut |partition| partition.set_config(&newest));
-        newest == *self.config
+        let choice = self.change(&mut |partition| {
+            partition.set_config(&newest);
+            choice_of(partition)
+        });
+        choice.filter(|_| newest == *self.config)
+    }
+
+    async fn attempt(&self, choice: Choice) -> Result<Outcome, ErrorCode> {
+        let now = || self.replicas.common.now();
+        if choice.has_orphaned_locks {
+            let orphaned = self.change(&mut |partition| partition.acquire_orphaned(self.demand, now()));
+            if let Some(acquired) = orphaned.filter(|acquired| !acquired.is_empty()) {
+                return self.read_acquired(acquired).await;
+            }
+        }
+        if !choice.has_index {
+            return self.by_log().await;
+        }
+        let acquire_from = |offset_min| {
+            self.change(&mut |partition| partition.acquire_due(self.demand, offset_min, now()))
+                .unwrap_or_default()
+        };
+        let error = match self.read_acquired(acquire_from(0)).await {
+            Err(error) if error == ErrorCode::OffsetMovedToTieredStorage || is_store_error(error) => error,
+            outcome => return outcome,
+        };
+        // Local records do not wait for older ones that remote storage has yet to send.
+        match self.read_acquired(acquire_from(self.partition.local_log_start())).await {
+            Ok(Outcome::Nothing) => Err(error),
+            outcome => outcome,
+        }
     }
 
     /// Reads the next batches of the log, and acquires what is available of them.
@@ -121,13 +160,10 @@ impl Acquiring<'_> {
         Ok(Outcome::Delivered(Delivery { acquired, payload: Payload::Slice(slice) }))
     }
 
-    /// Acquires the records that are due, and reads them.
-    async fn by_index(&self) -> Result<Outcome, ErrorCode> {
+    /// Reads records that the member has just acquired.
+    async fn read_acquired(&self, acquired: Vec<Acquired>) -> Result<Outcome, ErrorCode> {
         let replicas = self.replicas;
         let member_id = &self.demand.member_id;
-        let acquired =
-            self.change(&mut |partition| partition.acquire_due(self.demand, replicas.common.now()));
-        let acquired = acquired.unwrap_or_default();
         let Some((first, last)) = bounds(&acquired) else { return Ok(Outcome::Nothing) };
         let limits = replicas.batch_limits.for_reading();
         let found = reading::find(self.partition, self.read(first, last), &acquired, limits).await;

@@ -10,7 +10,7 @@ use super::acquire::Acquiring;
 use super::member::Member;
 use super::reading::{self, Delivery};
 use super::spans::SpanRead;
-use super::{REMOTE_RETRY_MS, change_active, partition_of, storage};
+use super::{REMOTE_RETRY_MS, partition_of, storage};
 use crate::partitions::remote::is_store_error;
 use crate::partitions::shares::LeaderShare;
 use crate::waiting::gather::Gather;
@@ -34,18 +34,27 @@ pub struct Fetch<'a> {
     pub min_bytes: i64,
     pub max_bytes: i64,
     pub deadline: Mono,
+    /// The fetch acquires nothing, and ends as soon as it could.
+    pub only_waits: bool,
 }
 
 /// The result for one partition.
 pub struct Fetched {
     pub id: TopicIdPartition,
     pub delivery: Result<Delivery, ErrorCode>,
-    share: Option<Arc<LeaderShare>>,
+    /// Whether a fetch that only waits has found a record.
+    pub has_records: bool,
+    pub(super) share: Option<Arc<LeaderShare>>,
     /// Whether the next records are on their way from remote storage.
     is_remote: bool,
 }
 
 impl Fetched {
+    fn has_index(&self) -> bool {
+        let has_index = |share: &Arc<LeaderShare>| share.state.lock().active().is_ok_and(|it| it.has_index());
+        self.share.as_ref().is_some_and(has_index)
+    }
+
     pub fn size_in_bytes(&self) -> usize {
         self.delivery.as_ref().map_or(0, |delivery| delivery.payload.size_in_bytes())
     }
@@ -122,32 +131,29 @@ impl Fetch<'_> {
         parts
     }
 
-    /// Gives back records that are not sent.
-    pub fn undo(&self, fetched: &Fetched) {
-        if let (Some(share), Ok(delivery)) = (&fetched.share, &fetched.delivery) {
-            let member_id = &self.demand.member_id;
-            change_active(self.member.replicas, share, &mut |partition| {
-                partition.undo(member_id, &delivery.acquired)
-            });
-        }
-    }
-
     /// The first result for each partition: no records, or an error if the member may not read it. A fetch
     /// that asks for no records gets only the errors.
     fn check_partitions(&self, ids: Vec<TopicIdPartition>) -> Vec<Fetched> {
-        let wants_records = self.demand.max_records > 0 && self.max_bytes > 0;
+        let wants_records = self.only_waits || (self.demand.max_records > 0 && self.max_bytes > 0);
         let mut parts = Vec::new();
         for id in ids {
             let delivery = self.member.check(id).map(|_| Delivery::default());
             if wants_records || delivery.is_err() {
-                parts.push(Fetched { id, delivery, share: None, is_remote: false });
+                parts.push(Fetched { id, delivery, has_records: false, share: None, is_remote: false });
             }
         }
         parts
     }
 
-    /// The id of the member's present session, if it has one.
+    pub(super) fn is_lease(&self) -> bool {
+        self.demand.lease_ms.is_some()
+    }
+
+    /// The id of the member's present session, if it has one. A lease needs none, and has the id 0.
     fn session_id(&self) -> Option<u64> {
+        if self.is_lease() {
+            return Some(0);
+        }
         self.member.replicas.shares.sessions.lock().id(&self.member.key)
     }
 
@@ -160,9 +166,10 @@ impl Fetch<'_> {
         let mut has_waited = true;
         loop {
             let is_loading = self.find_shares(parts);
-            let deadline = if is_loading { self.deadline.max(load_deadline) } else { self.deadline };
+            let is_behind = is_loading || (self.is_lease() && self.prepare_leases(parts));
+            let deadline = if is_behind { self.deadline.max(load_deadline) } else { self.deadline };
             let is_late = common.host.clock.mono() >= deadline;
-            let has_min_bytes = self.min_bytes > 1 && config.queue.is_none();
+            let has_min_bytes = self.min_bytes > 1 && !parts.iter().any(Fetched::has_index);
             if has_min_bytes {
                 waiting.join_min_bytes_fetches(parts);
             }
@@ -233,8 +240,11 @@ impl Fetch<'_> {
                     continue;
                 }
             };
-            let needs_validation = share.state.lock().needs_validation;
-            if needs_validation {
+            let needs_load = {
+                let mut leader = share.state.lock();
+                if self.is_lease() { leader.active().is_err() } else { leader.needs_validation }
+            };
+            if needs_load {
                 storage::begin_load(self.member.replicas, &share);
                 is_loading = true;
             }
@@ -250,7 +260,7 @@ impl Fetch<'_> {
     /// NOT_LEADER_OR_FOLLOWER.
     fn current_share(&self, part: &mut Fetched) -> Result<Arc<LeaderShare>, ErrorCode> {
         let replicas = self.member.replicas;
-        let dropped_with = part.share.take().and_then(|share| share.state.lock().delivering().err());
+        let dropped_with = part.share.take().and_then(|share| share.state.lock().dropped_with());
         let failed_with = part.delivery.as_ref().err().copied();
         match dropped_with.or(failed_with) {
             // FENCED_STATE_EPOCH means that the state was reset, so it is loaded again.
@@ -261,6 +271,7 @@ impl Fetch<'_> {
             }
             // Consumers fail on errors that they do not expect from a fetch.
             Some(ErrorCode::CoordinatorNotAvailable) => Err(ErrorCode::NotLeaderOrFollower),
+            Some(ErrorCode::GroupIdNotFound) if !self.is_lease() => Err(ErrorCode::UnknownServerError),
             Some(error) => Err(error),
         }
     }
@@ -298,6 +309,9 @@ impl Fetch<'_> {
     /// Acquires records in one partition after the other, until the response is full. Returns whether it has
     /// any.
     async fn acquire_all(&self, parts: &mut [Fetched], config: &Arc<ShareGroupConfig>) -> bool {
+        if self.only_waits {
+            return self.find_due(parts);
+        }
         let replicas = self.member.replicas;
         let mut demand = self.demand.clone();
         let mut bytes: i64 = 0;

@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::{ErrorCode, TopicIdPartition};
 use klamm_coordinator::share::SharePartitionKey;
-use klamm_coordinator::share::partition::Acknowledgement;
-use klamm_coordinator::share::session::SessionKey;
+use klamm_coordinator::share::partition::{Acknowledgement, SessionEnd};
+use klamm_coordinator::share::session::{DETACHED, SessionKey, ShareSessions};
 use klamm_coordinator::share::shard::contract::StateRefusal;
 use klamm_settings::ShareGroupConfig;
 
@@ -109,6 +109,28 @@ impl<'a> Member<'a> {
         key_of(&self.key, id)
     }
 
+    /// Checks the epoch of a request in an open session.
+    ///
+    /// # Errors
+    /// SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH
+    pub fn continue_session(&self, sessions: &mut ShareSessions, epoch: i32) -> Result<(), ErrorCode> {
+        sessions.advance(&self.key, epoch)?;
+        // The client may have replaced an idle connection.
+        if self.config.has_lasting_locks() {
+            sessions.attach(&self.key, self.replicas.shares.connection_number(&self.context.connection));
+        }
+        Ok(())
+    }
+
+    /// Orphans the locks that the member has acquired in an earlier session.
+    pub fn orphan_locks(&self, ids: &[TopicIdPartition]) {
+        for share in ids.iter().filter_map(|id| self.replicas.shares.get(&self.share_key(*id))) {
+            if let Ok(partition) = share.state.lock().active() {
+                partition.orphan_locks(&self.key.member_id);
+            }
+        }
+    }
+
     /// Applies acknowledgements, and optionally closes the session. Returns the outcomes when they are
     /// committed.
     pub async fn acknowledge(
@@ -136,7 +158,7 @@ impl<'a> Member<'a> {
         if closes_session {
             // The response waits for these releases too. They come after the commits in `ids`, and have no
             // outcome in it.
-            commits.append(&mut close_session(self.replicas, &self.key, None));
+            commits.append(&mut close_session(self.replicas, &self.key, None, SessionEnd::Closed));
         }
         let committed = join_all(commits).await;
         for (id, outcome) in ids.into_iter().zip(committed) {
@@ -177,6 +199,29 @@ impl<'a> Member<'a> {
     }
 }
 
+/// Ends a session whose connection is closed. It is only detached while its member has locks that outlast
+/// connections.
+pub fn end_connection(replicas: &Arc<ReplicaManager>, key: &SessionKey, session_id: u64) {
+    let has_lasting_locks = replicas.common.share_group_config(&key.group_id).has_lasting_locks();
+    if has_lasting_locks && has_locks(replicas, key) {
+        let mut sessions = replicas.shares.sessions.lock();
+        if sessions.id(key) == Some(session_id) {
+            sessions.attach(key, DETACHED);
+        }
+    } else {
+        drop(close_session(replicas, key, Some(session_id), SessionEnd::Disconnected));
+    }
+}
+
+/// Whether a member has locks in the partitions of its session.
+pub fn has_locks(replicas: &ReplicaManager, key: &SessionKey) -> bool {
+    let ids = replicas.shares.sessions.lock().partitions(key);
+    let mut shares = ids.into_iter().filter_map(|id| replicas.shares.get(&key_of(key, id)));
+    shares.any(|share| {
+        share.state.lock().active().is_ok_and(|partition| partition.has_locks_of(&key.member_id))
+    })
+}
+
 /// Closes a member's session and releases its records. Returns the commits of these releases.
 ///
 /// With a `session_id`, it closes only that session, and not a later one of the member.
@@ -184,6 +229,7 @@ pub fn close_session(
     replicas: &Arc<ReplicaManager>,
     key: &SessionKey,
     session_id: Option<u64>,
+    end: SessionEnd,
 ) -> Vec<Completing<Result<(), StateRefusal>>> {
     let shares = &replicas.shares;
     let mut sessions = shares.sessions.lock();
@@ -198,11 +244,11 @@ pub fn close_session(
     for id in ids {
         let Some(share) = shares.get(&key_of(key, id)) else { continue };
         releases.push(commit(replicas, share, &mut |partition| {
-            partition.release_member(&key.member_id);
+            partition.release_member(&key.member_id, end, replicas.common.now());
             Ok(())
         }));
     }
-    // An administrator may now change the state of the group, and no request tells the leaders about that.
+    // An administrator may now change the state of the group, and the leaders only learn about that later.
     if was_last_session {
         for share in shares.all().into_iter().filter(|share| share.key.group_id == key.group_id) {
             shares.change(&share, replicas.common.now(), LeaderState::invalidate);

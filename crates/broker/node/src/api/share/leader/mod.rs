@@ -2,19 +2,26 @@
 //!
 //! * [`member`] – the sender of a request, and its acknowledgements
 //! * [`fetch`] – goes through the partitions of a fetch, and waits until they have records
-//! * `acquire` – acquires the records of one partition
+//! * `acquire` – acquires the records of one partition; `locks` – stores or undoes their locks
 //! * [`reading`] – reads the bytes of acquired records
 //! * `spans` – finds the batches in a part of the log
 //! * `scan` – reads the log ahead for an index
 //! * `storage` – reads and writes the state at the share coordinator
-//! * `dead_letters` – writes dead records to the dead-letter topic
-//! * [`upkeep`] – what happens without a request
+//! * `dead_letters` – writes dead records to the dead-letter topic; `letters` – builds their batches
+//! * [`actions`] – changes of single jobs without a session
+//! * [`upkeep`] – what happens without a request; `rounds` – what it does once a second
+//! * [`announcements`] – how leaders learn of groups without consumers
 
 mod acquire;
+pub mod actions;
+pub mod announcements;
 mod dead_letters;
 pub mod fetch;
+mod letters;
+mod locks;
 pub mod member;
 pub mod reading;
+mod rounds;
 mod scan;
 mod spans;
 mod storage;

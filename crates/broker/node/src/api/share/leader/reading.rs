@@ -93,7 +93,8 @@ pub(super) async fn find(
     .await
 }
 
-/// Copies batch after batch, until the response is full.
+/// Copies batch after batch, until the response is full or a batch cannot be read. The earlier batches are sent even
+/// then: the cache of remote storage may never have all batches at the same time.
 fn copy(
     partition: &Partition,
     read: SpanRead,
@@ -105,7 +106,10 @@ fn copy(
     let mut missing = Vec::new();
     let mut end = read.first;
     while let Some(next) = within(acquired, end, i64::MAX).next() {
-        let spans = SpanRead::one_batch(next.first, read.reads_committed).run(partition)?;
+        let spans = match SpanRead::one_batch(next.first, read.reads_committed).run(partition) {
+            Err(_) if end > read.first => break,
+            spans => spans?,
+        };
         let mut absent = gaps(next.first, &spans);
         let batch = match spans.all.first() {
             Some(span) => acquired_part(span, spans.bytes()?, acquired, limits, scratch, &mut absent)?,

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
-use klamm_coordinator::share::partition::{DELIVER_AT, ScanRequest, Scanned, due_time, key_hash};
+use klamm_coordinator::share::partition::{
+    DELIVER_AT, Horizon, ScanRequest, ScanResult, Scanned, due_time, key_hash,
+};
 use klamm_records::{AnyBatch, BatchView, Limits, Record, Scratch};
 
 use super::spans::{Span, SpanRead};
@@ -18,15 +20,6 @@ const STEP_BYTES: u32 = 1 << 20;
 const STEP_RECORDS: i64 = 8_192;
 /// Pause after a failure.
 const RETRY_MS: i64 = 1_000;
-
-/// The result of one step.
-#[derive(Default)]
-struct Step {
-    records: Vec<Scanned>,
-    /// The step has read the log up to this offset.
-    end: i64,
-    invalid_headers: i64,
-}
 
 /// Reads until the index has all records, or is full.
 pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
@@ -55,9 +48,11 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
 async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanRequest) -> Result<(), ErrorCode> {
     let partition = partition_of(replicas, share)?;
     let limits = replicas.batch_limits.for_reading();
-    let now_ms = replicas.common.host.clock.wall_ms();
+    let topic = partition.config();
+    let retention_ms = (topic.cleanup_delete && topic.retention_ms >= 0).then_some(topic.retention_ms);
+    let horizon = Horizon { now_ms: replicas.common.host.clock.wall_ms(), retention_ms };
     let read = on_reader_thread(&partition, move |partition, scratch| {
-        read(partition, &request, now_ms, &limits, scratch)
+        read(partition, &request, horizon, &limits, scratch)
     })
     .await;
     let log_start = partition.log_start();
@@ -65,8 +60,8 @@ async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanReque
     replicas.shares.change(share, now, |leader| {
         let Ok(partition) = leader.active() else { return Ok(()) };
         match read {
-            Ok(step) => {
-                partition.add_scanned(&request, &step.records, step.end, step.invalid_headers, now);
+            Ok(result) => {
+                partition.add_scanned(&request, &result, now);
                 Ok(())
             }
             Err(error) => {
@@ -79,28 +74,36 @@ async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanReque
     })
 }
 
-/// Finds the due times and keys of the next records. Records without a delay are due at `now_ms`. Batches are
-/// only decompressed if the group needs the headers or keys of their records.
+/// Finds the due times and keys of the next records. Batches are only decompressed if the group needs the headers or
+/// keys of their records, or must know which of them compaction has left.
 fn read(
     partition: &Partition,
     request: &ScanRequest,
-    now_ms: i64,
+    horizon: Horizon,
     limits: &Limits,
     scratch: &mut Scratch,
-) -> Result<Step, ErrorCode> {
+) -> Result<ScanResult, ErrorCode> {
     let ScanRequest { offset: first, config, reads_committed, records_max, .. } = *request;
     let last = first.saturating_add(records_max.min(STEP_RECORDS) - 1);
     let spans = SpanRead { first, last, max_bytes: STEP_BYTES, min_one_batch: true, reads_committed }
         .run(partition)?;
-    let needs_records = config.has_schedule || config.is_ordered;
+    let needs_records = config.has_schedule || config.is_ordered || partition.config().cleanup_compact;
     let bytes = if needs_records { spans.bytes()? } else { Vec::new() };
-    let mut step = Step { end: spans.end, ..Step::default() };
+    let now_ms = horizon.now_ms;
+    let mut records = Vec::new();
+    let mut arrived_ms = request.arrived_ms.unwrap_or(now_ms);
     // The oldest formats have no timestamps.
     let or_now = |timestamp: i64| if timestamp < 0 { now_ms } else { timestamp };
     for span in spans.all.iter().filter(|span| !span.is_control && !span.is_aborted) {
+        // A record without a delay has been due since its arrival.
+        arrived_ms = arrived_ms.max(or_now(span.timestamp)).min(now_ms);
         if !needs_records {
-            let due_ms = due_time(&config, or_now(span.timestamp), None).at_ms.unwrap_or(now_ms);
-            step.push(Scanned { first: span.first, last: span.last, due_ms, key: None });
+            let due = due_time(&config, or_now(span.timestamp), None, horizon);
+            let due_ms = due.at_ms.unwrap_or(arrived_ms);
+            push(
+                &mut records,
+                Scanned { first: span.first, last: span.last, due_ms, key: None, flaw: due.flaw },
+            );
             continue;
         }
         each_record(span, &bytes, limits, scratch, &mut |record| {
@@ -111,29 +114,28 @@ fn read(
             let headers =
                 record.headers.iter().filter(|header| config.has_schedule && header.key == DELIVER_AT);
             let deliver_at = headers.last().map(|header| header.value.unwrap_or_default());
-            let due = due_time(&config, or_now(record.timestamp), deliver_at);
-            if due.has_invalid_header {
-                step.invalid_headers += 1;
-            }
-            let due_ms = due.at_ms.unwrap_or(now_ms);
+            let due = due_time(&config, or_now(record.timestamp), deliver_at, horizon);
+            let due_ms = due.at_ms.unwrap_or(arrived_ms);
             let key = if config.is_ordered { record.key.map(key_hash) } else { None };
-            step.push(Scanned { first: record.offset, last: record.offset, due_ms, key });
+            push(
+                &mut records,
+                Scanned { first: record.offset, last: record.offset, due_ms, key, flaw: due.flaw },
+            );
         })?;
     }
-    Ok(step)
+    Ok(ScanResult { records, end: spans.end, arrived_ms })
 }
 
-impl Step {
-    /// Appends records. They extend the previous entry if both have the same due time and no key.
-    fn push(&mut self, next: Scanned) {
-        let continues = |previous: &Scanned| {
-            let has_no_keys = previous.key.is_none() && next.key.is_none();
-            previous.last + 1 == next.first && previous.due_ms == next.due_ms && has_no_keys
-        };
-        match self.records.last_mut() {
-            Some(previous) if continues(previous) => previous.last = next.last,
-            _ => self.records.push(next),
-        }
+/// Appends records. They extend the previous entry if both have the same time and no key.
+fn push(records: &mut Vec<Scanned>, next: Scanned) {
+    let continues = |previous: &Scanned| {
+        let has_no_keys = previous.key.is_none() && next.key.is_none();
+        let has_same_time = previous.due_ms == next.due_ms && previous.flaw == next.flaw;
+        previous.last + 1 == next.first && has_same_time && has_no_keys
+    };
+    match records.last_mut() {
+        Some(previous) if continues(previous) => previous.last = next.last,
+        _ => records.push(next),
     }
 }
 

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Mono};
+use klamm_base::ErrorCode;
 use klamm_coordinator::share::partition::SharePartition;
 use klamm_coordinator::share::shard::contract::{ShareState, StateRefusal, StateRequest};
 use klamm_replica::ReadBound;
 use klamm_settings::{OffsetReset, ShareGroupConfig};
 
-use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of};
+use super::{REMOTE_RETRY_MS, announcements, log_failure, on_reader_thread, partition_of};
 use crate::api::share::persister::ask_one;
 use crate::broker::{Common, ReplicaManager};
 use crate::partitions::shares::{LeaderShare, LeaderState, Phase};
@@ -31,25 +31,27 @@ pub fn begin_load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) {
     }));
 }
 
-/// Compares a share partition that needs validation with the coordinator's state, for a caller that is no
-/// fetch. The share partition is dropped if an administrator has changed its state, but stays while its
-/// coordinator is unavailable.
-pub async fn revalidate(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) {
-    {
-        let mut leader = share.state.lock();
-        if !leader.needs_validation || leader.is_loading {
-            return;
-        }
-        leader.is_loading = true;
-    }
-    let Err(refusal) = Box::pin(load(replicas, share)).await else { return };
-    if is_unavailable(refusal.error) {
-        replicas.shares.change(share, replicas.common.now(), |leader| {
-            leader.is_loading = false;
-            leader.wakes_all = true;
-        });
-    } else {
-        fail(replicas, share, "read the state", refusal);
+/// Waits until a share partition is loaded, whether or not it needs validation.
+///
+/// # Errors
+/// Why it was dropped.
+pub async fn wait_for_load(
+    replicas: &Arc<ReplicaManager>,
+    share: &Arc<LeaderShare>,
+) -> Result<(), ErrorCode> {
+    loop {
+        let gather = {
+            let mut leader = share.state.lock();
+            if !matches!(leader.phase, Phase::Loading) {
+                return leader.active().map(drop);
+            }
+            // The end of the load wakes these, and removes them.
+            let gather = Gather::new(1);
+            leader.committers.push(gather.clone());
+            gather
+        };
+        begin_load(replicas, share);
+        gather.wait().await;
     }
 }
 
@@ -69,9 +71,16 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
     let current = partition.leader_epoch()?;
     let leader_epoch = *share.state.lock().leader_epoch.get_or_insert(current);
     let invalidations = share.state.lock().invalidations;
-    let mut state = ask_one(&replicas.coordinators, &share.key, StateRequest::Read { leader_epoch }).await?;
+    let has_origin = share.state.lock().active().is_ok_and(|partition| partition.has_origin());
+    let is_extended = true;
+    let request = if has_origin {
+        StateRequest::Summarize { is_extended }
+    } else {
+        StateRequest::Read { leader_epoch, is_extended }
+    };
+    let mut state = ask_one(&replicas.coordinators, &share.key, request).await?;
     let config = replicas.common.share_group_config(&share.key.group_id);
-    if state.start < 0 {
+    if state.start < 0 && !has_origin {
         // The start offset is stored before the first delivery. Kafka chooses it again if the leader changes
         // before an acknowledgement, and so skips records.
         let start = first_offset(&replicas.common, &partition, &config).await?;
@@ -79,6 +88,8 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
         ask_one(&replicas.coordinators, &share.key, StateRequest::Write(state.clone())).await?;
     }
     let (high_watermark, last_stable) = partition.consumer_ends();
+    let log_start = partition.log_start();
+    let compactions = partition.compactions();
     let now = replicas.common.now();
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
     let is_current = replicas.shares.change(share, now, |leader| {
@@ -90,8 +101,11 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
         leader.advance_ends(high_watermark, last_stable);
         match &leader.phase {
             Phase::Loading => {
-                leader.phase = Phase::Active(Box::new(SharePartition::new(state, config)));
-                leader.check_at = Mono::ZERO;
+                leader.watch.expired = state.extra.totals.expired;
+                leader.watch.compactions = compactions;
+                let mut loaded = SharePartition::new(state, config, now);
+                loaded.skip_to(log_start);
+                leader.phase = Phase::Active(Box::new(loaded));
             }
             Phase::Active(partition) if !partition.matches(&state) => {
                 leader.needs_validation = true;
@@ -107,17 +121,28 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
     Ok(())
 }
 
-/// Drops the share partition if an administrator has reset or deleted its state. A member that was removed
+/// Has a task drop the share partition if an administrator has reset or deleted its state. A member that was removed
 /// from the group may have kept its session meanwhile.
-pub async fn compare_epoch(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
-    let Ok(stored) = ask_one(&replicas.coordinators, &share.key, StateRequest::Summarize).await else {
+pub fn begin_comparison(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) {
+    // A summary from before the load could be older than the share partition.
+    if share.state.lock().active().is_err() {
         return;
-    };
-    let epoch = share.state.lock().active().map(|partition| partition.state_epoch());
-    let Ok(epoch) = epoch else { return };
-    if epoch != stored.state_epoch || stored.start < 0 {
-        replicas.shares.remove(&share, ErrorCode::FencedStateEpoch);
     }
+    let owner = replicas.clone();
+    let share = share.clone();
+    replicas.common.host.tasks.spawn(Box::pin(async move {
+        let request = StateRequest::Summarize { is_extended: true };
+        let Ok(summary) = ask_one(&owner.coordinators, &share.key, request).await else { return };
+        let is_replaced =
+            share.state.lock().active().is_ok_and(|partition| partition.is_replaced_by(&summary));
+        if !is_replaced {
+            return;
+        }
+        owner.shares.remove(&share, ErrorCode::FencedStateEpoch);
+        if summary.start >= 0 {
+            announcements::receive(&owner, &share.key);
+        }
+    }));
 }
 
 /// The offset that `share.auto.offset.reset` selects.
@@ -222,12 +247,13 @@ async fn store(
     share: &Arc<LeaderShare>,
     state: ShareState,
 ) -> Result<(), ErrorCode> {
-    if let Err(refusal) = ask_one(&replicas.coordinators, &share.key, StateRequest::Write(state)).await {
-        return Err(fail(replicas, share, "write the state", refusal));
-    }
+    let response = ask_one(&replicas.coordinators, &share.key, StateRequest::Write(state)).await;
+    let room = response.map_err(|refusal| fail(replicas, share, "write the state", refusal))?.extra.room;
     let mut wakes = Wakes::default();
+    let mut must_reload = false;
     replicas.shares.change(share, replicas.common.now(), |leader| {
         if let Ok(partition) = leader.active() {
+            must_reload = !partition.set_room(room);
             partition.end_write();
         }
         for gather in &leader.committers {
@@ -235,6 +261,9 @@ async fn store(
         }
     });
     wakes.wake_all();
+    if must_reload {
+        replicas.shares.remove(share, ErrorCode::NotLeaderOrFollower);
+    }
     Ok(())
 }
 
@@ -247,7 +276,15 @@ fn fail(
     refusal: StateRefusal,
 ) -> ErrorCode {
     use ErrorCode as E;
+    // Clients without a session only subscribe when they get this error, so it is no failure.
+    let is_loading = matches!(share.state.lock().phase, Phase::Loading);
+    let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
+    if refusal.error == E::InvalidRequest && is_loading && !has_sessions {
+        replicas.shares.remove(share, E::GroupIdNotFound);
+        return E::GroupIdNotFound;
+    }
     let error = match refusal.error {
+        E::InvalidRequest if is_loading => E::GroupIdNotFound,
         error if is_unavailable(error) => E::CoordinatorNotAvailable,
         E::FencedLeaderEpoch | E::FencedStateEpoch | E::OffsetNotAvailable => E::NotLeaderOrFollower,
         error @ (E::UnknownTopicOrPartition | E::NotLeaderOrFollower | E::KafkaStorageError) => error,
