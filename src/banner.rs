@@ -8,6 +8,7 @@ const NAME_IT: &str = "             Commands with -b use it if you name it with 
 pub struct Urls {
     pub consoles: Vec<String>,
     pub registries: Vec<String>,
+    pub rest_apis: Vec<String>,
 }
 
 impl Urls {
@@ -15,7 +16,8 @@ impl Urls {
     fn lines(&self, of_console: &str, of_registry: &str) -> String {
         let console = format!("  console    {}{of_console}\n", self.consoles.join(" "));
         let schemas = format!("  schemas    Schema Registry on {}\n{of_registry}", self.registries.join(","));
-        let lines = [(&self.consoles, console), (&self.registries, schemas)];
+        let rest = format!("  http       records and queues on {}\n", self.rest_apis.join(" "));
+        let lines = [(&self.consoles, console), (&self.registries, schemas), (&self.rest_apis, rest)];
         lines.into_iter().filter(|(urls, _)| !urls.is_empty()).map(|(_, line)| line).collect()
     }
 }
@@ -88,7 +90,6 @@ impl ClusterBanner<'_> {
 
 {nodes}{services}  data       {dir} ({kept})
              node N: data in N/, settings in N.properties, log in N.log
-
   create     {program} topic create greetings -b {addresses}
   write      {program} record produce greetings hello -b {addresses}
   read       {program} record consume greetings -b {addresses}
@@ -174,6 +175,7 @@ mod tests {
         Urls {
             consoles: vec!["http://localhost:8080".into()],
             registries: vec!["http://localhost:8081".into()],
+            rest_apis: vec!["http://localhost:8082".into()],
         }
     }
 

@@ -1,7 +1,8 @@
 //! `klamm dev`: one combined node on localhost that needs no file and no format step. [`cluster`] runs several,
 //! of which [`quorum`] chooses the controllers;
 //! [`secure`] adds TLS, SASL and ACLs; [`files`] writes their settings; [`registry`] adds the Schema Registry,
-//! [`console`] the web console, and [`tiered`] tiered storage. [`read_only`] is a similar node for `klamm restore`.
+//! [`console`] the web console, [`rest`] the REST API, and [`tiered`] tiered storage.
+//! [`read_only`] is a similar node for `klamm restore`.
 
 mod cluster;
 mod console;
@@ -9,6 +10,7 @@ mod files;
 mod quorum;
 pub mod read_only;
 mod registry;
+mod rest;
 mod secure;
 mod tiered;
 
@@ -20,7 +22,8 @@ use std::path::{Path, PathBuf};
 
 use klamm_assembly::random_uuid;
 use klamm_assembly::{
-    ConsoleSettings, RealDisk, RegistrySettings, Rng, ServerFault, Settings, StartFault, dev_properties,
+    ConsoleSettings, RealDisk, RegistrySettings, RestSettings, Rng, ServerFault, Settings, StartFault,
+    dev_properties,
 };
 use klamm_server::listener::{BindFault, bind};
 use klamm_server::{Clock, OsRng, logging};
@@ -38,6 +41,14 @@ use tiered::Tiered;
 const PORT_FILE: &str = "klamm-dev.port";
 /// File in the data directory that a running node has locked.
 const LOCK_FILE: &str = ".lock";
+
+/// The ports of a node's services; 0 = any, `None` = the service is off.
+#[derive(Clone, Copy)]
+struct ServicePorts {
+    registry: Option<u16>,
+    console: Option<u16>,
+    rest: Option<u16>,
+}
 
 /// Serves until it is told to stop.
 pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
@@ -101,12 +112,14 @@ fn serve(
 ) -> Result<(), CommandFault> {
     // While this socket is open, the system gives its port to no other listener. The controller can still bind it.
     let controller = bind("localhost", 0).map_err(CommandFault::NoFreePort)?;
-    let mut registry_port = registry::port(arguments, 0);
-    let mut console_port = console::port(arguments, 0);
+    let mut ports = ServicePorts {
+        registry: registry::port(arguments, 0),
+        console: console::port(arguments, 0),
+        rest: rest::port(arguments, 0),
+    };
     let may_change = |given: Option<_>, port| given.is_none() && port != Some(0);
     loop {
-        let settings =
-            settings(arguments, dir, secure, tiered, controller.port, registry_port, console_port)?;
+        let settings = settings(arguments, dir, secure, tiered, controller.port, ports)?;
         format(&settings, None, None, secure)?;
         let faulted = settings.clone();
         let ready = |settings: &Settings| {
@@ -116,14 +129,19 @@ fn serve(
         match klamm_assembly::serve(settings, ready) {
             Ok(_) => return Ok(()),
             Err(ServerFault::Listener { name, .. })
-                if name == RegistrySettings::LISTENERS && may_change(arguments.registry, registry_port) =>
+                if name == RegistrySettings::LISTENERS && may_change(arguments.registry, ports.registry) =>
             {
-                registry_port = Some(0);
+                ports.registry = Some(0);
             }
             Err(ServerFault::Listener { name, .. })
-                if name == ConsoleSettings::LISTENER && may_change(arguments.console, console_port) =>
+                if name == ConsoleSettings::LISTENER && may_change(arguments.console, ports.console) =>
             {
-                console_port = Some(0);
+                ports.console = Some(0);
+            }
+            Err(ServerFault::Listener { name, .. })
+                if name == RestSettings::LISTENERS && may_change(arguments.rest, ports.rest) =>
+            {
+                ports.rest = Some(0);
             }
             Err(fault) => {
                 if let Some(port) = port_of_running(&fault, dir) {
@@ -192,14 +210,13 @@ fn settings(
     secure: Option<&Secure>,
     tiered: Option<&Tiered>,
     controller_port: u16,
-    registry_port: Option<u16>,
-    console_port: Option<u16>,
+    ports: ServicePorts,
 ) -> Result<Settings, CommandFault> {
     let mut properties = dev_properties(dir, arguments.port, controller_port);
     secure.inspect(|secure| secure.apply(&mut properties));
     tiered.inspect(|tiered| tiered.apply(&mut properties));
-    registry::apply(&mut properties, arguments, registry_port);
-    let mut settings = console::settings(&properties, arguments, console_port)
+    registry::apply(&mut properties, arguments, ports.registry);
+    let mut settings = rest::settings(&properties, arguments, ports.rest, ports.console)
         .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
     // The log names settings without effect only if the user gave them.
     let given = |name: &String| arguments.overrides.iter().any(|(given, _)| given == name);
@@ -228,7 +245,8 @@ fn show(settings: &Settings, ephemeral: bool, secure: Option<&Secure>, tiered: O
 fn urls<'a>(nodes: impl IntoIterator<Item = &'a Settings> + Clone) -> Urls {
     Urls {
         consoles: nodes.clone().into_iter().filter_map(console::url).collect(),
-        registries: nodes.into_iter().filter_map(registry::url).collect(),
+        registries: nodes.clone().into_iter().filter_map(registry::url).collect(),
+        rest_apis: nodes.into_iter().filter_map(rest::url).collect(),
     }
 }
 

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use klamm_assembly::Resolved;
 use klamm_assembly::{
-    ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings, ServerFault,
-    Settings, SettingsFault, StartFault,
+    ConfigFault, ConsoleSettings, EnvironmentFault, MalformedEscape, RealDisk, RegistrySettings,
+    RestSettings, ServerFault, Settings, SettingsFault, StartFault,
 };
 use klamm_server::listener::BindFault;
 use klamm_server::listener::host_name;
@@ -248,8 +248,11 @@ fn other_port(taken: u16) -> u16 {
 
 /// The remedy if a node does not start.
 fn way_out(fault: &ServerFault, started_as: &StartedAs, settings: &Settings) -> Option<String> {
-    let services =
-        [(RegistrySettings::LISTENERS, "--registry-port"), (ConsoleSettings::LISTENER, "--console-port")];
+    let services = [
+        (RegistrySettings::LISTENERS, "--registry-port"),
+        (ConsoleSettings::LISTENER, "--console-port"),
+        (RestSettings::LISTENERS, "--rest-port"),
+    ];
     let is_of = |setting: &str| matches!(fault, ServerFault::Listener { name, .. } if name == setting);
     if let Some((setting, option)) = services.into_iter().find(|(setting, _)| is_of(setting)) {
         return Some(match started_as {

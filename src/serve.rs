@@ -148,6 +148,7 @@ pub fn check_files(settings: &Settings) -> Vec<String> {
         .into_iter()
         .chain(klamm_assembly::check_validation(settings))
         .chain(klamm_assembly::check_console(settings))
+        .chain(klamm_assembly::check_rest(settings))
         .chain(klamm_assembly::check_store(settings))
         .collect()
 }

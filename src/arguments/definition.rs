@@ -106,6 +106,11 @@ pub struct DevArguments {
     #[arg(long = "registry-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
     #[arg(value_parser = |text: &str| service_port("--registry-port", text))]
     pub registry: Option<ServicePort>,
+    /// Port of the REST API for records and queues (default: 8082, or a free port if
+    /// that is taken, --port is 0 or there are several nodes); off starts none
+    #[arg(long = "rest-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
+    #[arg(value_parser = |text: &str| service_port("--rest-port", text))]
+    pub rest: Option<ServicePort>,
     /// Number of nodes, on consecutive ports; several nodes have their data
     /// in ~/.local/share/klamm-cluster
     #[arg(long, value_name = "N", allow_hyphen_values = true, verbatim_doc_comment)]
@@ -134,6 +139,7 @@ impl Default for DevArguments {
             port: DEFAULT_PORT,
             console: None,
             registry: None,
+            rest: None,
             nodes: 1,
             secure: false,
             tiered: false,
@@ -143,7 +149,7 @@ impl Default for DevArguments {
     }
 }
 
-/// Port of the first node's console or Schema Registry. Without one, the usual port is used if it is free.
+/// Port of the first node's console, Schema Registry or REST API. Without one, the usual port is used if it is free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServicePort {
     Given(u16),

@@ -33,6 +33,7 @@ fn options_may_be_joined_with_their_values() {
         dir: Some("/data".into()),
         port: 1234,
         registry: None,
+        rest: None,
         console: None,
         nodes: 3,
         secure: false,

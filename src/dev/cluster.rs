@@ -23,8 +23,8 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use klamm_assembly::{
-    ConsoleSettings, Disk, DiskLock, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings, ServerFault,
-    Settings, StartFault, dev_properties, forward_signals,
+    ConsoleSettings, Disk, DiskLock, INPUT_END_VARIABLE, Properties, RealDisk, RegistrySettings,
+    RestSettings, ServerFault, Settings, StartFault, dev_properties, forward_signals,
 };
 use klamm_server::listener::{Bound, bind};
 use klamm_tool_base::command_line::print_stream::print_error;
@@ -39,6 +39,7 @@ use crate::dev::quorum::{Kind, Quorum, properties_file};
 use crate::dev::registry;
 use crate::dev::secure::Secure;
 use crate::dev::tiered::Tiered;
+use crate::dev::{ServicePorts, rest};
 use crate::fault::{CommandFault, StartedAs};
 use crate::names::SERVER_START;
 
@@ -49,8 +50,8 @@ const REPLICAS: u16 = 3;
 /// Exit code of [`SERVER_START`] after a clean stop, as with Java.
 const STOPPED: i32 = 143;
 
-/// Ports of a node for clients, of its Schema Registry, and of its console.
-type Ports = (u16, Option<u16>, Option<u16>);
+/// Ports of a node for clients, and of its services.
+type Ports = (u16, ServicePorts);
 
 /// A running node.
 struct Node {
@@ -131,11 +132,11 @@ fn start(
         Kind::New | Kind::Static => None,
     };
     let first_voters = (quorum.kind == Kind::New).then(|| quorum.initial_controllers());
-    for (id, (port, registry_port, console_port)) in (1..).zip(ports) {
+    for (id, (port, services)) in (1..).zip(ports) {
         let mut properties = properties(arguments, dir, id, port, &quorum, secure);
         tiered.inspect(|tiered| tiered.apply(&mut properties));
-        registry::apply(&mut properties, arguments, registry_port);
-        let settings = console::settings(&properties, arguments, console_port)
+        registry::apply(&mut properties, arguments, services.registry);
+        let settings = rest::settings(&properties, arguments, services.rest, services.console)
             .map_err(|fault| CommandFault::DevSetting { fault: Box::new(fault) })?;
         let voters = first_voters.as_deref().filter(|_| settings.identity.is_controller);
         dev::format(&settings, cluster.as_deref(), voters, secure)?;
@@ -161,11 +162,15 @@ fn free_ports(arguments: &DevArguments, dir: &Path) -> Result<(Vec<Ports>, Vec<B
     };
     let for_registries = for_service(RegistrySettings::LISTENERS, registry::port)?;
     let for_consoles = for_service(ConsoleSettings::LISTENER, console::port)?;
+    let for_rest = for_service(RestSettings::LISTENERS, rest::port)?;
     let port_of = |bound: &Option<Bound>| bound.as_ref().map(|bound| bound.port);
-    let ports =
-        (0..bound.len()).map(|at| (bound[at].port, port_of(&for_registries[at]), port_of(&for_consoles[at])));
-    let ports = ports.collect();
-    let for_services = for_registries.into_iter().chain(for_consoles).flatten();
+    let services = |at: usize| ServicePorts {
+        registry: port_of(&for_registries[at]),
+        console: port_of(&for_consoles[at]),
+        rest: port_of(&for_rest[at]),
+    };
+    let ports = (0..bound.len()).map(|at| (bound[at].port, services(at))).collect();
+    let for_services = for_registries.into_iter().chain(for_consoles).chain(for_rest).flatten();
     Ok((ports, bound.into_iter().chain(for_services).collect()))
 }
 
@@ -218,8 +223,8 @@ fn start_node(
     let mut command = Command::new(std::env::current_exe().map_err(CommandFault::System)?);
     command.arg(SERVER_START).arg(&file).process_group(0);
     command.env_remove("LOG_DIR").env(INPUT_END_VARIABLE, "1");
-    // Not in the file, with which users may start the node themselves: its console would be open to everyone.
-    command.args(console::overrides(&settings));
+    // Not in the file, with which users may start the node themselves: its services would be open to everyone.
+    command.args(console::overrides(&settings)).args(rest::overrides(&settings));
     let process = command.stdin(Stdio::piped()).stdout(output).stderr(errors).spawn();
     let process = process.map_err(CommandFault::System)?;
     Ok(Node { id, port, settings, process, log, has_ended: false })

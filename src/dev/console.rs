@@ -14,17 +14,21 @@ pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     match (arguments.console, index) {
         (Some(ServicePort::Off), _) => None,
         (Some(ServicePort::Given(port)), 0) => Some(port),
-        (None, 0) if arguments.port != 0 && !uses_usual_port(arguments) && is_free() => Some(USUAL_PORT),
+        (None, 0) if arguments.port != 0 && !may_be_given(arguments, USUAL_PORT) && is_free() => {
+            Some(USUAL_PORT)
+        }
         _ => Some(0),
     }
 }
 
-/// Whether the user may have given the usual port to another listener.
-fn uses_usual_port(arguments: &DevArguments) -> bool {
-    let is_reached_from = |first: u16| (first..first.saturating_add(arguments.nodes)).contains(&USUAL_PORT);
+/// Whether the user may have given a port to the broker, the Schema Registry, the REST API or an own listener.
+pub fn may_be_given(arguments: &DevArguments, port: u16) -> bool {
+    let is_reached_from = |first: u16| (first..first.saturating_add(arguments.nodes)).contains(&port);
+    let reaches = |service| matches!(service, Some(ServicePort::Given(first)) if is_reached_from(first));
     is_reached_from(arguments.port)
-        || matches!(arguments.registry, Some(ServicePort::Given(first)) if is_reached_from(first))
-        || arguments.overrides.iter().any(|(_, value)| value.contains(&format!(":{USUAL_PORT}")))
+        || reaches(arguments.registry)
+        || reaches(arguments.rest)
+        || arguments.overrides.iter().any(|(_, value)| value.contains(&format!(":{port}")))
 }
 
 /// The settings of a node, with a console at `port`. If the user's listeners allow no console, there is none unless the

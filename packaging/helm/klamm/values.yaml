@@ -104,6 +104,10 @@ console:
 registry:
   enabled: true
 
+# Records and queues over HTTP. Without logins, everyone who reaches its Service can use all topics.
+rest:
+  enabled: false
+
 # Workers of Kafka Connect. They use TLS and logins if the nodes do; with logins, the Secret also needs the key klamm-connect.
 connect:
   enabled: false

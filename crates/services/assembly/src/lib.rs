@@ -4,6 +4,7 @@
 //! * `boot` – the order of starting and stopping; `fault` – why it does not start
 //! * `security` – TLS and SASL of the listeners and of connections to other nodes
 //! * `registry` – runs the Schema Registry, next to a broker or alone; `console` – runs the web console
+//! * `rest` – runs the REST API for records and queues
 //! * `store` – carries out the requests of tiered storage; `store_probe` – tests the store without a start
 //! * `http` – serves metrics and health checks; `thread_dump` – prints threads and requests in progress at SIGQUIT
 
@@ -12,6 +13,7 @@ mod console;
 mod fault;
 mod http;
 mod registry;
+mod rest;
 mod security;
 mod store;
 mod store_probe;
@@ -22,6 +24,7 @@ pub use console::check_console;
 pub use fault::ServerFault;
 pub use klamm_process::signals::{INPUT_END_VARIABLE, NOHUP_VARIABLE, StoppedBy, forward_signals};
 pub use registry::{check_validation, registry_properties, serve_registry};
+pub use rest::check_rest;
 pub use security::{check_security, properties_of_variables};
 pub use store::check_store;
 pub use store_probe::probe_store;
@@ -39,6 +42,7 @@ pub use klamm_log::{Checkpoint, DirKind, LogDir, LogFault, Replayed};
 pub use klamm_node::{MetadataCopy, NewQuorum, RecoveryFault, RecoveryPlan, StartFault, StoppedNode};
 pub use klamm_settings::environment::EnvironmentFault;
 pub use klamm_settings::{
-    ConsoleSettings, RegistrySettings, Settings, SettingsFault, SettingsFindings, bitnami, dev_properties,
+    ConsoleSettings, RegistrySettings, RestSettings, Settings, SettingsFault, SettingsFindings, bitnami,
+    dev_properties,
 };
 pub use klamm_transport::tls::{Issued, Profile};

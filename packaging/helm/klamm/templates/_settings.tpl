@@ -79,6 +79,10 @@ klamm.schema.registry.reserved: "true"
 {{- if and $values.registry.enabled (eq .role "broker") }}
 klamm.schema.registry.listeners: {{ $scheme }}://:8081
 {{- end }}
+{{- if and ($values.rest).enabled (eq .role "broker") }}
+klamm.rest.listeners: {{ $scheme }}://:8082
+klamm.rest.allow.anonymous: {{ empty $values.auth.secretName | quote }}
+{{- end }}
 {{- if and $values.console.enabled (eq .role "broker") }}
 {{- $service := printf "%s-console.%s" $name $root.Release.Namespace }}
 klamm.console.listener: {{ $scheme }}://0.0.0.0:8080

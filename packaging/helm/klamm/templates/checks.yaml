@@ -60,7 +60,7 @@
 {{- end }}
 
 {{- $known := .Files.Get "settings.yaml" | fromYaml }}
-{{- $own := concat (include "klamm.ownSettings" (dict "root" . "role" "broker") | fromYaml | keys) (list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "broker.rack" "log.dir" "authorizer.class.name" "security.inter.broker.protocol" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.auto.join.enable" "klamm.console.listener" "klamm.schema.registry.listeners") }}
+{{- $own := concat (include "klamm.ownSettings" (dict "root" . "role" "broker") | fromYaml | keys) (list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "broker.rack" "log.dir" "authorizer.class.name" "security.inter.broker.protocol" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.auto.join.enable" "klamm.console.listener" "klamm.rest.listeners" "klamm.schema.registry.listeners") }}
 {{- $patterns := dict "BOOLEAN" "^(?i:true|false)$" "SHORT" "^-?[0-9]{1,5}$" "INT" "^-?[0-9]{1,10}$" "LONG" "^-?[0-9]{1,19}$" "DOUBLE" "^-?[0-9.]+([eE][-+]?[0-9]+)?$" }}
 {{- $largest := dict "SHORT" 32767.0 "INT" 2147483647.0 }}
 {{- range $setting, $value := $values.config }}

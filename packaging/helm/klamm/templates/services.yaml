@@ -8,6 +8,10 @@
 {{- if .Values.registry.enabled }}
 {{- $_ := set $services (printf "%s-registry" $name) (dict "selector" $brokers "ports" (list (dict "name" "registry" "port" 8081))) }}
 {{- end }}
+{{- /* The values that `helm upgrade --reuse-values` takes from an earlier chart have no `rest`. */}}
+{{- if (.Values.rest).enabled }}
+{{- $_ := set $services (printf "%s-rest" $name) (dict "selector" $brokers "ports" (list (dict "name" "rest" "port" 8082))) }}
+{{- end }}
 {{- if .Values.console.enabled }}
 {{- /* A login is known to one node. */}}
 {{- $_ := set $services (printf "%s-console" $name) (dict "sessionAffinity" "ClientIP" "selector" $brokers "ports" (list (dict "name" "console" "port" 8080))) }}

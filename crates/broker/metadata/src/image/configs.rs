@@ -113,6 +113,10 @@ impl ConfigsImage {
         self.get(&ConfigResource::topic(name))
     }
 
+    pub fn group(&self, id: &str) -> &ConfigMap {
+        self.get(&ConfigResource { resource_type: ConfigResourceType::Group, name: id.to_owned() })
+    }
+
     pub fn broker(&self, id: i32) -> &ConfigMap {
         self.get(&ConfigResource::broker(id))
     }

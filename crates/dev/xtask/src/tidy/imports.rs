@@ -157,6 +157,23 @@ const CRATES: &[Entry] = &[
             "record-operations",
         ],
     ),
+    // The REST API is a client of the cluster, with the credentials of its callers (ADR 0026).
+    with_io(
+        "rest",
+        &[
+            "time",
+            "base",
+            "wire",
+            "records",
+            "config",
+            "settings",
+            "security",
+            "transport",
+            "http",
+            "client-core",
+            "access",
+        ],
+    ),
     with_io(
         "cli",
         &[
@@ -200,6 +217,7 @@ const CRATES: &[Entry] = &[
             "registry",
             "remote",
             "console",
+            "rest",
         ],
     ),
     with_io(

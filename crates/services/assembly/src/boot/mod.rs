@@ -39,6 +39,7 @@ use crate::console::BoundConsole;
 use crate::fault::ServerFault;
 use crate::http::{BoundHttp, Subject};
 use crate::registry::{Embedded, Lookups};
+use crate::rest::BoundRest;
 use crate::security::NodeSecurity;
 use crate::store::{self, StoreThread};
 use crate::thread_dump::{self, ThreadDumps};
@@ -85,6 +86,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let http = BoundHttp::bind(settings.observing.http.as_mut())?;
     let mut registry = Embedded::bind(&mut settings)?;
     let console = BoundConsole::bind(&mut settings)?;
+    let rest = BoundRest::bind(&mut settings)?;
     let lookups = Lookups::prepare(&settings).map_err(ServerFault::Security)?;
     make_absolute(&mut settings)?;
     name_ignored_settings(&settings);
@@ -128,8 +130,9 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
     let started =
         started.and_then(|()| registry.start(&settings, &security, &work.node, clock).map_err(Some));
-    let mut started = started.and_then(|()| console.start(&settings, &security, observed).map_err(Some));
-    if let Ok(console) = &mut started {
+    let started = started.and_then(|()| rest.start(&settings, &security, &work.node, clock).map_err(Some));
+    let mut started = started.and_then(|rest| Ok((console.start(&settings, &security, observed)?, rest)));
+    if let Ok((console, rest)) = &mut started {
         lookups.serve(registry.handle(), &mut serving.tasks, &work.node, clock);
         accept_on(broker_listeners, &mut serving, &settings, &security)?;
         serving.tasks.spawn_local(security.follow_changes(&work.node));
@@ -139,7 +142,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         ready(&settings);
         supervisor::notify("READY=1");
         run_until_stopped(&mut signals, &mut serving.tasks, &work, registry, &settings).await;
-        drop(console.take());
+        drop((console.take(), rest.take()));
     }
     drop(store);
     http_tasks.shutdown().await;

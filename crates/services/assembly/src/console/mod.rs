@@ -25,8 +25,8 @@ use tracing::{info, warn};
 use crate::fault::ServerFault;
 use crate::registry::{BACKLOG, LocalBroker, connections_max};
 use crate::security::NodeSecurity;
-use accounts::NodeAccounts;
-pub use listener::check_console;
+pub use accounts::NodeAccounts;
+pub use listener::{Deputy, check_console};
 use listener::{OTHER_LISTENER, client_listener};
 use node::LocalView;
 
@@ -84,7 +84,7 @@ impl BoundConsole {
                 address: Address::new(&*endpoint.host, endpoint.port),
                 tls: security.connector_of(&endpoint.name),
             },
-            registry: registry(settings, security, &endpoint),
+            registry: registry_access(settings, security, &endpoint),
             workers,
             logins: logins(&endpoint, security)?,
             accounts: Arc::new(NodeAccounts(LocalBroker {
@@ -112,7 +112,12 @@ fn host_names(settings: &Settings, broker: &Endpoint) -> Vec<String> {
     names
 }
 
-fn registry(settings: &Settings, security: &NodeSecurity, broker: &Endpoint) -> Option<RegistryAccess> {
+/// How a service of this node reaches its Schema Registry.
+pub fn registry_access(
+    settings: &Settings,
+    security: &NodeSecurity,
+    broker: &Endpoint,
+) -> Option<RegistryAccess> {
     let listener = settings.registry.advertised()?;
     // Only with TLS must the name be that of the certificate. Passwords stay on this machine otherwise.
     let host = match listener.is_https {

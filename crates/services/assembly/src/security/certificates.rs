@@ -11,7 +11,7 @@ use klamm_http::client::credentials;
 use klamm_server::clock::Clock;
 use klamm_server::connection::handshake::TlsListener;
 use klamm_settings::security::tls::ListenerTls;
-use klamm_settings::{ConsoleSettings, RegistrySettings, SecurityProtocol, Settings};
+use klamm_settings::{ConsoleSettings, RegistrySettings, RestSettings, SecurityProtocol, Settings};
 use klamm_transport::tls::{Credentials, PrincipalRules, check_handshake, check_replacement};
 use klamm_transport::{TlsAcceptor, TlsConnector, TlsSetupFault};
 
@@ -56,6 +56,7 @@ impl Certificates {
             names.push(&to_controllers);
         }
         let of_console = settings.console.client_listener(listeners).ok().flatten();
+        let of_rest = settings.rest.client_listener(listeners).ok().flatten();
         let usages = names.into_iter().filter_map(|name| {
             Some(Usage {
                 name: name.to_owned(),
@@ -63,7 +64,7 @@ impl Certificates {
                 is_bound: listeners.bound().any(|endpoint| endpoint.name == name),
                 is_inter_broker: settings.identity.is_broker && name == listeners.inter_broker,
                 connects: name == to_controllers
-                    || of_console.is_some_and(|endpoint| endpoint.name == name)
+                    || of_console.into_iter().chain(of_rest).any(|endpoint| endpoint.name == name)
                     || (settings.identity.is_broker && name == listeners.inter_broker),
             })
         });
@@ -76,6 +77,10 @@ impl Certificates {
             console
                 .uses_tls()
                 .then(|| Usage::of_https(ConsoleSettings::LISTENER_NAME, ConsoleSettings::PROTOCOL)),
+            settings
+                .rest
+                .uses_tls()
+                .then(|| Usage::of_https(RestSettings::LISTENER_NAME, RestSettings::PROTOCOL)),
         ];
         usages.chain(of_https.into_iter().flatten()).map(|usage| Certificates::new(usage, settings)).collect()
     }

@@ -81,6 +81,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "clients/shares", arguments: &[], variables: &[] },
     },
     Step {
+        name: "rest",
+        meaning: "a client of Confluent's REST Proxy produces over HTTP",
+        needs: &[Need::Node, Need::Klamm],
+        seconds: 5,
+        covers: &["crates/services/rest", "crates/services/assembly/src/rest.rs"],
+        run: Run::Suite { folder: "clients/rest", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "sarama",
         meaning: "sarama's own test of quotas",
         needs: &[Need::Python, Need::Go, Need::Klamm],

@@ -1,0 +1,33 @@
+//! What the requests of one login to one queue share. All of it can be dropped at any time.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_client_core::{ClientFault, Cluster};
+use tokio::sync::{Mutex, OwnedSemaphorePermit};
+use tokio::task::JoinSet;
+
+#[derive(Default)]
+pub struct Queue {
+    /// Grows with each fetch, so that leaders and partitions come first in turn.
+    pub turn: Cell<usize>,
+    /// A leader has said that the group does not know a partition.
+    pub needs_subscription: Cell<bool>,
+    /// Locked while a request subscribes the group.
+    pub subscribing: Mutex<()>,
+    /// The waiting requests get this in the order of their arrival.
+    pub watches: Mutex<Watches>,
+    /// Whether a request has come since the last expiry.
+    pub(super) is_used: Cell<bool>,
+}
+
+/// The fetches that wait at the leaders. They outlast the request that has started them.
+#[derive(Default)]
+pub struct Watches {
+    /// The connection to each leader, which serves no other request.
+    pub connections: BTreeMap<i32, (Cluster, OwnedSemaphorePermit)>,
+    /// The leaders that have a fetch in `fetches`.
+    pub watched: BTreeSet<i32>,
+    /// Each returns its leader, and whether that has jobs.
+    pub fetches: JoinSet<(i32, Result<bool, ClientFault>)>,
+}

@@ -1,0 +1,44 @@
+//! What the REST API needs from its node.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use klamm_access::Broker;
+use klamm_client_core::Address;
+use klamm_config::Properties;
+use klamm_security::sasl::Mechanism;
+use klamm_settings::RestSettings;
+use klamm_transport::{TlsAcceptor, TlsConnector};
+
+pub struct Options {
+    pub settings: RestSettings,
+    /// The certificate of the listeners with `https`.
+    pub tls: Option<TlsAcceptor>,
+    pub cluster_id: String,
+    /// The broker's listener to which the service connects.
+    pub broker: Address,
+    pub broker_tls: Option<TlsConnector>,
+    /// The URL of the node's Schema Registry, if it has one.
+    pub registry_url: Option<String>,
+    pub registry_tls: Option<TlsConnector>,
+    /// The mechanisms with which callers log in. Without any, every caller is the user ANONYMOUS.
+    pub mechanisms: Vec<Mechanism>,
+    pub accounts: Arc<dyn Broker>,
+    pub node: Arc<dyn LocalNode>,
+}
+
+/// What the node knows, but a caller may have no right to ask for.
+pub trait LocalNode: Send + Sync {
+    /// Brokers see the address of the service instead of the client's. Whether an ACL would therefore give the user a
+    /// right that they do not have at `client`. May block.
+    fn evades_host_acl(&self, user: &str, client: IpAddr) -> bool;
+
+    /// The settings that the group has itself, without defaults.
+    fn group_settings(&self, group: &str) -> Properties;
+
+    /// The age at which the topic's records are deleted, if there is one.
+    fn retention_ms(&self, topic: &str) -> Option<i64>;
+
+    /// The value of `auto.create.topics.enable`.
+    fn creates_topics(&self) -> bool;
+}

@@ -1,0 +1,194 @@
+//! Creates or changes a queue: its topics, the settings of its group, and the group's subscription.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::topics::create_topics;
+use klamm_client_core::{ClientFault, ErrorCode, Topic};
+use klamm_config::Properties;
+use klamm_http::{Response, Status};
+use klamm_wire::DescribeConfigsRequest;
+use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
+use klamm_wire::describe_configs::DescribeConfigsResource;
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use super::{OFFSET_RESET, RETRY_PAUSE, SCHEDULE, group_of, lease, subscription};
+use crate::call::{Call, json_response};
+use crate::fault::{Fault, Kind, Result};
+use crate::json::{Json, excerpt};
+
+pub const FIELDS: &[&str] = &["partitions", "dead_letter_topic", "settings", "topic_settings"];
+const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+/// Without these, a group would skip the waiting jobs, and ignore the times of the others.
+const DEFAULTS: [(&str, &str); 2] = [(OFFSET_RESET, "earliest"), (SCHEDULE, "true")];
+/// Maximum time until the nodes know a new topic or setting.
+const SPREADING_TIME_MAX: Duration = Duration::from_secs(15);
+
+pub async fn create(call: &Call<'_>) -> Result<Response> {
+    let group = group_of(call)?;
+    let fields = call.fields(FIELDS)?;
+    let partitions = fields.integer("partitions", 1..=i32::MAX)?;
+    let topic_settings = fields.read("topic_settings", properties)?.unwrap_or_default();
+    let dead_letter_topic = fields.read("dead_letter_topic", Json::text)?;
+    let given = fields.read("settings", properties)?.unwrap_or_default();
+    let settings = group_changes(call, given, dead_letter_topic.as_deref())?;
+    // Checked first, so that a wrong setting leaves no topic behind.
+    alter(call, ResourceType::Group, group, &settings, true).await?;
+    let topic = ensure_topic(call, call.parameter("topic"), partitions, &topic_settings).await?;
+    if let Some(name) = &dead_letter_topic {
+        let takes_letters = [("errors.deadletterqueue.group.enable".to_owned(), "true".to_owned())];
+        ensure_topic(call, name, None, &Properties::from_iter(takes_letters)).await?;
+    }
+    alter(call, ResourceType::Group, group, &settings, false).await?;
+    for leader in lease::by_leader(&topic).into_keys() {
+        wait_for_settings(call, leader, &settings).await?;
+    }
+    subscription::subscribe(call, group).await?;
+    let body = json!({"topic": topic.name, "group": group, "partitions": topic.partitions.len()});
+    Ok(json_response(Status::Ok, &body))
+}
+
+/// Reads an object of settings, whose values may also be numbers or booleans.
+fn properties(object: Json<'_>) -> Result<Properties> {
+    let setting = |(name, value): (String, Json<'_>)| match value.as_str().as_bytes() {
+        [b'"', ..] => Ok((name, value.text()?)),
+        [b'{' | b'[' | b'n', ..] => {
+            Err(Fault::invalid(format!("{} must be a string, a number or a boolean", excerpt(&name))))
+        }
+        _ => Ok((name, value.as_str().to_owned())),
+    };
+    object.members()?.into_iter().map(setting).collect()
+}
+
+/// The given settings, and the defaults of a queue that the group does not have yet.
+fn group_changes(
+    call: &Call<'_>,
+    mut given: Properties,
+    dead_letter_topic: Option<&str>,
+) -> Result<Properties> {
+    let mut defaults = DEFAULTS.to_vec();
+    if let Some(name) = dead_letter_topic {
+        if given.insert(DEAD_LETTER_TOPIC.to_owned(), name.to_owned()).is_some() {
+            return Err(Fault::invalid(format!("give either dead_letter_topic or {DEAD_LETTER_TOPIC}")));
+        }
+        defaults.push(("errors.deadletterqueue.copy.record.enable", "true"));
+    }
+    let present = call.context.options.node.group_settings(call.parameter("group"));
+    for (name, value) in defaults.into_iter().filter(|(name, _)| !present.contains_key(*name)) {
+        given.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+    }
+    Ok(given)
+}
+
+async fn alter(
+    call: &Call<'_>,
+    kind: ResourceType,
+    name: &str,
+    settings: &Properties,
+    only_checks: bool,
+) -> Result<()> {
+    if settings.is_empty() {
+        return Ok(());
+    }
+    let change = |(name, value): (&String, &String)| Change {
+        name: name.clone(),
+        operation: Operation::Set,
+        value: Some(value.clone()),
+    };
+    let changes =
+        BTreeMap::from([(Resource { kind, name: name.to_owned() }, settings.iter().map(change).collect())]);
+    let altered = alter_configs(&call.caller.cluster, changes, only_checks).await?;
+    let noun = if kind == ResourceType::Group { "group" } else { "topic" };
+    let result = altered.into_values().next().unwrap_or(Ok(()));
+    result.map_err(|fault| Fault::from(fault).context(format!("cannot change the settings of {noun} {name}")))
+}
+
+/// Creates the topic, or changes its settings. Its partitions never change, because that would break the order of keys.
+async fn ensure_topic(
+    call: &Call<'_>,
+    name: &str,
+    partitions: Option<i32>,
+    settings: &Properties,
+) -> Result<Arc<Topic>> {
+    let cluster = &call.caller.cluster;
+    cluster.forget_topic(name);
+    let is_missing = |fault: ClientFault| fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition);
+    let is_new = cluster.topic(name, false).await.is_err_and(is_missing)
+        && create_topic(call, name, partitions, settings).await?;
+    let start = Instant::now();
+    let topic = loop {
+        match call.caller.topic(name, false).await {
+            Err(fault) if fault.kind == Kind::NotFound && start.elapsed() < SPREADING_TIME_MAX => {}
+            found => break found?,
+        }
+    };
+    let count = topic.partitions.len();
+    if let Some(wanted) = partitions.filter(|wanted| *wanted as usize != count) {
+        let message =
+            format!("topic {name} exists with {count} partitions, not {wanted}; klamm topic can add some");
+        return Err(Fault::new(Kind::Conflict, message));
+    }
+    if !is_new {
+        alter(call, ResourceType::Topic, name, settings, false).await?;
+    }
+    Ok(topic)
+}
+
+/// Returns false if another request has created the topic first.
+async fn create_topic(
+    call: &Call<'_>,
+    name: &str,
+    partitions: Option<i32>,
+    settings: &Properties,
+) -> Result<bool> {
+    let config = |(name, value): (&String, &String)| CreatableTopicConfig {
+        name: name.clone(),
+        value: Some(value.clone()),
+    };
+    let topic = CreatableTopic {
+        name: name.to_owned(),
+        num_partitions: partitions.unwrap_or(-1),
+        replication_factor: -1,
+        configs: settings.iter().map(config).collect(),
+        ..CreatableTopic::default()
+    };
+    match create_topics(&call.caller.cluster, vec![topic], false).await?.into_values().next() {
+        Some(Err(fault)) if fault.error_code() == Some(ErrorCode::TopicAlreadyExists) => Ok(false),
+        Some(Err(fault)) => Err(Fault::from(fault).context(format!("cannot create topic {name}"))),
+        _ => Ok(true),
+    }
+}
+
+/// A leader that does not have the [`DEFAULTS`] yet would choose the wrong start, or deliver a job early.
+async fn wait_for_settings(call: &Call<'_>, leader: i32, settings: &Properties) -> Result<()> {
+    let wanted = Vec::from_iter(DEFAULTS.iter().filter_map(|(name, _)| settings.get_key_value(*name)));
+    if wanted.is_empty() {
+        return Ok(());
+    }
+    let resource = DescribeConfigsResource {
+        resource_type: ResourceType::Group as i8,
+        resource_name: call.parameter("group").to_owned(),
+        configuration_keys: Some(wanted.iter().map(|(name, _)| (*name).clone()).collect()),
+    };
+    let request = DescribeConfigsRequest { resources: vec![resource], ..DescribeConfigsRequest::default() };
+    let start = Instant::now();
+    while start.elapsed() < SPREADING_TIME_MAX {
+        let response = call.caller.cluster.send_to_node(leader, &request).await?;
+        let is_present = |(name, value): &(&String, &String)| {
+            let found =
+                response.results.iter().flat_map(|result| &result.configs).find(|it| it.name == **name);
+            found.and_then(|it| it.value.as_ref()).is_some_and(|it| it.eq_ignore_ascii_case(value.trim()))
+        };
+        if wanted.iter().all(is_present) {
+            return Ok(());
+        }
+        sleep(RETRY_PAUSE).await;
+    }
+    Err(Fault::new(
+        Kind::Unavailable,
+        format!("node {leader} has not got the settings of the group; try again"),
+    ))
+}
