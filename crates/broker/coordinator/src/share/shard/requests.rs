@@ -231,11 +231,15 @@ impl<'a> Decision<'a> {
             if stored.entries() <= COPIED_ENTRIES_MAX {
                 // As in Kafka, the snapshot contains the change.
                 let mut changed = stored.clone();
-                for update in stored.updates(header, change, is_packed, capacity) {
+                for update in stored.updates(header.clone(), change, is_packed, capacity) {
                     changed.apply_update(update);
                 }
                 changed.header.create_timestamp = self.now.wall_ms;
-                return changed.snapshot(self.key, capacity, self.now.wall_ms);
+                let snapshot = changed.snapshot(self.key, capacity, self.now.wall_ms);
+                // One in several parts cannot, because it would not end the holds that the change ends.
+                if snapshot.len() == 1 {
+                    return snapshot;
+                }
             }
             records = stored.snapshot(self.key, capacity, self.now.wall_ms);
             header.snapshot_epoch = header.snapshot_epoch.wrapping_add(1);
