@@ -73,6 +73,42 @@ test('a share group shows its dead records, and is reset', async ({ page, cluste
   await page.getByRole('row').filter({ hasText: 'console-share-consumer' }).getByRole('link', { name: 'mails' }).waitFor();
 });
 
+test('jobs are started and cancelled, and a dead one is sent back', async ({ page, cluster }) => {
+  const markup = '<img src=x onerror=alert(1)>';
+  await cluster.api('POST', '/topics', { name: 'reminders', partitions: 1 });
+  await cluster.api('POST', '/topics', { name: 'dlq.reminders', config: { 'errors.deadletterqueue.group.enable': 'true' } });
+  await cluster.api('POST', '/groups/senders/reset', { to: 'earliest', topics: [{ topic: 'reminders' }], share: true });
+  await cluster.tool(['kafka-configs', '--alter', '--group', 'senders', '--add-config',
+    'klamm.share.delay.ms=3600000,errors.deadletterqueue.topic.name=dlq.reminders,errors.deadletterqueue.copy.record.enable=true']);
+  await cluster.produce('reminders', [['ada', markup], ['bob', 'second'], ['bob', 'third'], ['eve', 'fourth']]);
+  await page.goto('/groups/senders');
+  await stat(page, 'Scheduled').getByText('4', { exact: true }).waitFor();
+  await page.getByRole('link', { name: 'Scheduled' }).click();
+  await page.getByRole('table', { name: 'Jobs' }).getByText(markup).waitFor();
+  await assertAccessible(page);
+
+  await page.getByRole('button', { name: 'Run now: offset 0 of reminders-0' }).click();
+  assert.equal(await applyChange(page), 'klamm group run-now senders --topic reminders --partition 0 --offset 0');
+  await page.getByRole('searchbox', { name: 'Filter jobs' }).fill('key=bob');
+  await page.getByRole('button', { name: 'Cancel: all matching' }).click();
+  await page.getByRole('dialog').getByText('2 jobs will be cancelled').waitFor();
+  await assertAccessible(page);
+  await cluster.produce('reminders', [['bob', 'after the preview']]);
+  assert.equal(await applyChange(page), 'klamm group cancel senders --filter key=bob --state scheduled');
+  await until('two jobs are left', async () => (await cluster.api('GET', '/groups/senders/jobs')).items.length === 2);
+
+  await cluster.tool(['kafka-console-share-consumer', '--topic', 'reminders', '--group', 'senders', '--max-messages', '1', '--reject']);
+  await until('the letter is written', async () => (await cluster.api('GET', '/groups/senders/dead-letters')).sent === 1);
+  await page.getByRole('link', { name: 'Dead letters' }).click();
+  await page.getByRole('table', { name: 'Dead letters' }).getByText(markup).waitFor();
+  await assertAccessible(page);
+  await page.getByRole('button', { name: 'Redrive all' }).click();
+  await stat(page.getByRole('dialog'), 'To send').getByText('1', { exact: true }).waitFor();
+  await assertAccessible(page);
+  assert.equal(await applyChange(page), 'klamm group redrive senders');
+  await page.getByText('No dead letters').waitFor();
+});
+
 test('an open transaction is found in its partition and terminated', async ({ page, cluster }) => {
   await fill(cluster, 'payments', 1);
   cluster.startTool(['kafka-producer-perf-test', '--topic', 'payments', '--num-records', '1000', '--throughput', '5', '--record-size', '1',

@@ -10,7 +10,7 @@ use crate::cli::harness::Dev;
 use crate::process::PATIENCE;
 
 /// A share group that begins at the start of a topic with this number of records.
-fn queue(records: usize) -> Dev {
+pub fn queue(records: usize) -> Dev {
     let dev = Dev::start();
     dev.ok("topic create mails -p 1");
     assert_eq!(dev.run_with_input("record produce mails", "x\n".repeat(records)).status, 0);
@@ -19,7 +19,7 @@ fn queue(records: usize) -> Dev {
 }
 
 /// A member that has locked this number of records.
-async fn member(dev: &Dev, count: usize) -> (ShareConsumer, Vec<ConsumerRecord<Bytes, Bytes>>) {
+pub async fn member(dev: &Dev, count: usize) -> (ShareConsumer, Vec<ConsumerRecord<Bytes, Bytes>>) {
     let config = Config::new(&dev.address).set("group.id", "mailers").set("client.id", "worker");
     let config =
         config.set("share.acknowledgement.mode", "explicit").set("share.acquire.mode", "record_limit");
@@ -33,7 +33,7 @@ async fn member(dev: &Dev, count: usize) -> (ShareConsumer, Vec<ConsumerRecord<B
 }
 
 /// The warnings of `klamm doctor` about share groups.
-fn warnings(dev: &Dev) -> Vec<String> {
+pub fn warnings(dev: &Dev) -> Vec<String> {
     let report = dev.json("--timeout 30s doctor");
     let checks = Vec::from_iter(
         report["checks"].as_array().unwrap().iter().filter(|check| check["name"] == "share groups"),
@@ -108,13 +108,32 @@ fn a_delay_beyond_the_retention_is_a_warning() {
 #[test]
 fn a_dead_letter_topic_that_cannot_be_used_is_a_warning() {
     let dev = queue(1);
-    let dropped = |why: &str| [format!("dead records of mailers are dropped: {why}")];
+    let unusable = |why: &str| [format!("dead letters of mailers cannot be written: {why}")];
+    dev.ok("config set group mailers errors.deadletterqueue.copy.record.enable=true");
     dev.ok("config set group mailers errors.deadletterqueue.topic.name=dead");
-    assert_eq!(warnings(&dev), dropped("dead does not begin with \"dlq.\""));
+    assert_eq!(warnings(&dev), unusable("dead does not begin with \"dlq.\""));
     dev.ok("config set group mailers errors.deadletterqueue.topic.name=dlq.mails");
-    assert_eq!(warnings(&dev), dropped("dlq.mails does not exist"));
+    assert_eq!(warnings(&dev), unusable("dlq.mails does not exist"));
     dev.ok("topic create dlq.mails -p 1");
-    assert_eq!(warnings(&dev), dropped("dlq.mails does not allow dead letters"));
+    assert_eq!(warnings(&dev), unusable("dlq.mails does not allow dead letters"));
     dev.ok("config set topic dlq.mails errors.deadletterqueue.group.enable=true");
     assert_eq!(warnings(&dev), [""; 0]);
+    dev.ok("config set group mailers errors.deadletterqueue.copy.record.enable=false");
+    assert!(warnings(&dev)[0].contains("lack the key, the value and the headers"));
+}
+
+#[test]
+fn a_late_schedule_and_its_pending_letter_are_warnings() {
+    let dev = queue(0);
+    dev.ok("config set group mailers klamm.share.schedule.enable=true");
+    assert_eq!(warnings(&dev), [""; 0]);
+    dev.ok("config set topic mails retention.ms=1h --yes");
+    dev.ok("config set group mailers errors.deadletterqueue.topic.name=dlq.absent");
+    let tomorrow = klamm_client_core::runtime::now_ms() + 86_400_000;
+    dev.ok(&format!("record produce mails x --header klamm.deliver.at={tomorrow}"));
+    dev.until("group describe mailers", |text| has_row(text, "Pending dead letters 1"));
+    let found = warnings(&dev).join("\n");
+    assert!(found.contains("a time beyond the retention") && found.contains("letters for 1 job"), "{found}");
+    let preview = dev.run("group reset mailers --to latest --dry-run").stderr;
+    assert!(preview.contains("would discard 1 dead letter"), "{preview}");
 }

@@ -2,13 +2,14 @@
 
 // Not every test uses every part.
 #[allow(dead_code)]
-mod harness;
+pub mod harness;
 
 mod access;
 mod cluster;
 mod connectors;
 mod groups;
 mod guards;
+mod jobs;
 mod listener;
 mod records;
 mod schemas;

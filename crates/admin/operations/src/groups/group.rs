@@ -154,6 +154,11 @@ impl Group {
         self.topics.iter().find(|topic| topic.name == name)
     }
 
+    pub fn partition(&self, id: &TopicPartition) -> Option<&GroupPartition> {
+        let partitions = &self.topic(&id.topic)?.partitions;
+        partitions.binary_search_by_key(&id.partition, |at| at.partition).ok().map(|place| &partitions[place])
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.state == "Empty"
     }

@@ -179,9 +179,7 @@ impl JobChange {
         id: &TopicPartition,
         jobs: &mut [ChangedJob],
     ) -> Result<()> {
-        let partitions = search.queue.group.topic(&id.topic).into_iter().flat_map(|topic| &topic.partitions);
-        let position =
-            partitions.into_iter().find(|at| at.partition == id.partition).cloned().unwrap_or_default();
+        let position = search.queue.group.partition(id).cloned().unwrap_or_default();
         let mut listed = BTreeMap::new();
         let mut is_complete = false;
         if position.lag.is_some_and(|lag| lag <= LISTED_MAX) {

@@ -106,30 +106,25 @@ impl<'a> Search<'a> {
     pub async fn find(&mut self, states: &[JobState], limit: usize) -> Result<Found> {
         let JobSelection { group, from, until, .. } = self.selection;
         let partitions = self.chooser.partitions.clone();
+        let unread = self.queue.wait_for_leaders(self.cluster, &partitions).await?;
+        let times = self.selection.has_times().then(|| from.unwrap_or(0)..until.unwrap_or(i64::MAX));
         let mut pages =
-            JobPages::new(self.cluster, group, partitions, states, *from, limit.saturating_add(1));
+            JobPages::new(self.cluster, group, partitions, states, times, limit.saturating_add(1));
         let mut jobs = Vec::new();
         let mut seen = BTreeSet::new();
-        let is_late = |job: &Job| until.is_some_and(|until| job.time.is_some_and(|time| time >= until));
         while jobs.len() <= limit
             && let Some(mut page) = pages.next().await?
         {
             self.reading.check_time(self.began)?;
-            let is_last = page.iter().any(is_late);
-            // A held job has no time that could meet a condition.
-            page.retain(|job| !is_late(job) && !(job.state == JobState::Held && self.selection.has_times()));
             page.retain(|job| self.chooser.has_place(&job.id.topic_partition(), job.id.offset));
             let matching = self.matching(page.iter().map(|job| job.id.clone()).collect()).await?;
             jobs.extend(
                 page.into_iter().filter(|job| matching.contains(&job.id) && seen.insert(job.id.clone())),
             );
-            if is_last {
-                break;
-            }
         }
         let has_more = jobs.len() > limit;
         jobs.truncate(limit);
-        Ok(Found { jobs, has_more, missing: pages.missing() })
+        Ok(Found { jobs, has_more, missing: pages.missing().into_iter().chain(unread).collect() })
     }
 
     /// Keeps the jobs whose records have the key and match the filter.

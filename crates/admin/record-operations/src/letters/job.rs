@@ -9,8 +9,8 @@ use klamm_records::crc::crc32c_append;
 use super::letter::Place;
 
 const DELIVER_AT: &[u8] = b"klamm.deliver.at";
-/// A smaller number in that header is one of seconds, which brokers treat as invalid.
-const MILLISECONDS_MIN: i64 = 100_000_000_000;
+/// Brokers take these numbers in that header for seconds, and therefore for invalid.
+const SECONDS: std::ops::Range<i64> = 1_000_000_000..10_000_000_000;
 
 pub struct Job {
     pub letter: Place,
@@ -63,11 +63,12 @@ impl Job {
 }
 
 fn schedule_of(text: &[u8], now_ms: i64) -> Schedule {
+    let text = text.trim_ascii();
     if text.is_empty() || !text.iter().all(u8::is_ascii_digit) {
         return Schedule::Invalid;
     }
     match String::from_utf8_lossy(text).parse().unwrap_or(i64::MAX) {
-        ..MILLISECONDS_MIN => Schedule::Invalid,
+        time if SECONDS.contains(&time) => Schedule::Invalid,
         time if time > now_ms => Schedule::Later,
         _ => Schedule::Due,
     }
@@ -101,7 +102,7 @@ mod tests {
     #[test]
     fn a_schedule_is_a_number_of_milliseconds() {
         let of = |text: &str| schedule_of(text.as_bytes(), 1_800_000_000_000);
-        assert_eq!(of("1800000000000"), Schedule::Due);
+        assert_eq!([" 1800000000000 ", "0"].map(of), [Schedule::Due; 2]);
         assert_eq!(["1800000000001", "99999999999999999999"].map(of), [Schedule::Later; 2]);
         assert_eq!(["", "1900000000", "+1800000000000", "tomorrow"].map(of), [Schedule::Invalid; 4]);
     }

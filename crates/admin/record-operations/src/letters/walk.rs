@@ -202,9 +202,11 @@ impl<'a> Walk<'a> {
             if this.content.zip(other.content).is_some_and(|(this, other)| this != other) {
                 continue;
             }
-            // If the record was written between the two letters, the first one is about an earlier topic.
+            // If the job was written between the two letters, the first one is about an earlier topic.
             let between = this.timestamp.min(other.timestamp) + 1..=this.timestamp.max(other.timestamp);
             let record = self.lookup.record(id, offset).await?;
+            let record =
+                record.filter(|it| this.content.is_none_or(|own| own == checksum_without_headers(it)));
             if !record.is_some_and(|record| between.contains(&record.timestamp_ms)) {
                 return Ok(Some(other.place));
             }

@@ -172,7 +172,7 @@ fn failures(page: &mut Page, changed: &ChangedJobs) {
             JobOutcome::NotLocked => "not locked",
             JobOutcome::Finished => "already finished or dead",
             JobOutcome::Unknown => "not in the log",
-            JobOutcome::NotReady => "not read by the leader yet; try again",
+            JobOutcome::NotReady => "not read by the leader yet, or at a limit of the group; try again",
             JobOutcome::Failed => "not confirmed by the leader",
         };
         page.fail(format_args!(

@@ -1,6 +1,7 @@
 //! Lists the jobs of many partitions in the order of their times, page by page.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use klamm_client_core::admin::share_groups::{SharePartition, offsets_in};
 use klamm_client_core::cluster::ByPartition;
@@ -45,23 +46,25 @@ pub struct JobPages {
     /// The partitions that may have further jobs.
     unfinished: BTreeSet<TopicPartition>,
     query: JobQuery,
+    /// The list ends before this time.
+    until_ms: i64,
     /// Why the jobs of a partition are unknown or incomplete.
     faults: BTreeMap<TopicPartition, Fault>,
 }
 
 impl JobPages {
-    /// The list begins at the time `from_ms`. The first page has up to `page_size` jobs of each partition, and later
+    /// With `times`, the list has no jobs without a valid time. The first page has up to `page_size` jobs of each partition, and later
     /// ones are larger.
     pub fn new(
         cluster: &Cluster,
         group: &str,
         partitions: BTreeSet<TopicPartition>,
         states: &[JobState],
-        from_ms: Option<i64>,
+        times: Option<Range<i64>>,
         page_size: usize,
     ) -> JobPages {
         let query = JobQuery {
-            after_ms: from_ms.unwrap_or(-1),
+            after_ms: times.as_ref().map_or(-1, |times| times.start),
             after_offset: -1,
             limit: limited(page_size, partitions.len()),
             states: states.iter().fold(0, |bits, state| bits | (1 << state.code())),
@@ -71,6 +74,7 @@ impl JobPages {
             group: group.to_owned(),
             unfinished: partitions,
             query,
+            until_ms: times.map_or(i64::MAX, |times| times.end.min(NEVER_MS)),
             faults: BTreeMap::new(),
         }
     }
@@ -138,7 +142,8 @@ impl JobPages {
     }
 
     /// Returns the jobs before which no partition has another one, and moves the query past them.
-    fn merge(&mut self, lists: Vec<(TopicPartition, Vec<jobs::Job>)>) -> Vec<Job> {
+    fn merge(&mut self, mut lists: Vec<(TopicPartition, Vec<jobs::Job>)>) -> Vec<Job> {
+        lists.iter_mut().for_each(|(_, jobs)| jobs.retain(|job| job.at_ms < self.until_ms));
         let page_size = self.query.limit as usize;
         let full = lists.iter().filter(|(_, jobs)| jobs.len() >= page_size);
         let end =
@@ -173,15 +178,13 @@ fn jobs_of(mut partition: SharePartition) -> (Vec<jobs::Job>, Option<Fault>) {
     let Some(counts) = partition.klamm_counts.pop().filter(|counts| !counts.backlog.is_empty()) else {
         return (Vec::new(), has_begun.then(not_listed));
     };
-    let fault = if !counts.blocked_by.is_empty() {
-        let message =
-            format!("the leader does not read further because of the limit on {}", counts.blocked_by);
-        Some(Fault::new(FaultKind::Unavailable, message))
-    } else if counts.backlog.iter().any(|backlog| backlog.unread > 0) {
-        Some(Fault::new(FaultKind::Unavailable, "the leader has not read the newest records yet"))
-    } else {
-        None
-    };
+    let limit = &counts.blocked_by;
+    let fault = (!limit.is_empty()).then(|| {
+        Fault::new(
+            FaultKind::Unavailable,
+            format!("the leader does not read further because of the limit on {limit}"),
+        )
+    });
     (counts.jobs, fault)
 }
 

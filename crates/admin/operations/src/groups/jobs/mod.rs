@@ -2,10 +2,11 @@
 //! brokers list and change them. Their keys and values are read in `klamm-record-operations`.
 //!
 //! - [`list`]: jobs in the order of their times; [`actions`]: changes of single jobs
-//! - `start`: the first unfinished offset of a partition
+//! - `readiness`: waits for leaders that are behind; `start`: the first unfinished offset of a partition
 
 pub mod actions;
 pub mod list;
+mod readiness;
 mod start;
 
 use std::collections::BTreeSet;

@@ -49,7 +49,9 @@ async fn ask_leader(
     while next < end {
         let actions = Vec::from_iter((next..end).take(step).map(release));
         let outcomes = send(cluster, group, id, &actions).await?;
-        let finished = outcomes.iter().take_while(|code| **code == outcome::FINISHED).count();
+        // An offset in the log that has no job is that of a marker, or of an aborted or compacted record.
+        let is_finished = |code: &&i8| matches!(**code, outcome::FINISHED | outcome::UNKNOWN);
+        let finished = outcomes.iter().take_while(is_finished).count();
         next += finished as i64;
         if finished < outcomes.len() {
             break;

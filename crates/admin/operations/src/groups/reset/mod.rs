@@ -255,11 +255,9 @@ fn committed(group: &Group) -> Committed {
 }
 
 fn pending_dead(group: &Group, partitions: &[PartitionReset]) -> i64 {
-    let pending = |OffsetMove { topic, partition, .. }: &OffsetMove| {
-        let position = group.topic(topic)?.partitions.iter().find(|at| at.partition == *partition)?;
-        Some(position.records?.backlog?.pending_dead)
-    };
-    partitions.iter().filter_map(|reset| pending(&reset.change)).sum()
+    let pending =
+        |reset: &PartitionReset| Some(group.partition(&id_of(&reset.change))?.records?.backlog?.pending_dead);
+    partitions.iter().filter_map(pending).sum()
 }
 
 fn id_of(change: &OffsetMove) -> TopicPartition {
