@@ -33,7 +33,7 @@ impl SharePartition {
         let end = index.end().max(begin);
         let available: i64 = self.available(begin, end - 1).map(|range| range.size()).sum();
         let flights = self.flights.iter().map(|flight| (flight.first, flight.last));
-        let others = flights.chain(self.dead().map(|range| (range.first, range.last)));
+        let others = flights.chain(self.dead_from(0).map(|range| (range.first, range.last)));
         let in_flight: i64 = others.map(|(first, last)| (end.min(last + 1) - first.max(begin)).max(0)).sum();
         assert_eq!(index.records(), available + in_flight - index.skipped_below(end), "records of the index");
         assert_eq!(index.skipped_offsets(), index.skipped_below(i64::MAX), "skipped offsets");

@@ -81,9 +81,9 @@ impl SharePartition {
         self.dead.offsets > 0
     }
 
-    /// The records that wait for the dead-letter topic, in ascending order.
-    pub fn dead(&self) -> impl Iterator<Item = DeadRange> {
-        self.dead.by_last.values().copied()
+    /// The ascending ranges that wait for the dead-letter topic, and end at `offset` or later.
+    pub fn dead_from(&self, offset: i64) -> impl Iterator<Item = DeadRange> {
+        self.dead.by_last.range(offset..).map(|(_, range)| *range)
     }
 
     /// Archives the dead records from `first` to `last`. They are in the dead-letter topic now, or the group has

@@ -445,7 +445,7 @@ impl World {
     }
 
     fn bury(&mut self) {
-        for dead in self.partition.dead().collect::<Vec<_>>() {
+        for dead in self.partition.dead_from(0).collect::<Vec<_>>() {
             for offset in dead.first..=dead.last {
                 assert_eq!(self.stored.1.at(offset).map(|range| range.state), Some(ARCHIVING), "{offset}");
             }

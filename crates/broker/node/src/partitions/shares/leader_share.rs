@@ -21,6 +21,7 @@ use klamm_base::{ErrorCode, Mono, Now};
 use klamm_coordinator::share::SharePartitionKey;
 use klamm_coordinator::share::partition::{ReadPlan, ScanRequest, SharePartition};
 
+use super::upcoming::Upcoming;
 use crate::waiting::gather::{Gather, Wakes};
 
 /// A share partition that this broker leads.
@@ -31,6 +32,7 @@ pub struct LeaderShare {
     pub led_since: i32,
     /// Change it only with [`super::Shares::change`].
     pub state: Mutex<LeaderState>,
+    pub upcoming: Mutex<Upcoming>,
 }
 
 pub enum Phase {
@@ -111,7 +113,12 @@ impl Ends {
 }
 
 impl LeaderShare {
-    pub(super) fn new(key: SharePartitionKey, topic: Arc<str>, led_since: i32) -> LeaderShare {
+    pub(super) fn new(
+        key: SharePartitionKey,
+        topic: Arc<str>,
+        led_since: i32,
+        upcoming: Upcoming,
+    ) -> LeaderShare {
         let leader = LeaderState {
             phase: Phase::Loading,
             leader_epoch: None,
@@ -129,7 +136,7 @@ impl LeaderShare {
             ends: Ends { high_watermark: 0, last_stable: 0 },
             index_bytes: 0,
         };
-        LeaderShare { key, topic, led_since, state: Mutex::new(leader) }
+        LeaderShare { key, topic, led_since, state: Mutex::new(leader), upcoming: Mutex::new(upcoming) }
     }
 
     /// Topic and partition, for the log.

@@ -7,6 +7,7 @@
 
 mod leader_share;
 mod metrics;
+mod upcoming;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use klamm_coordinator::timers::Timers;
 
 pub use self::leader_share::{LeaderShare, LeaderState, Oldest, Phase};
 pub use self::metrics::{ShareMetrics, SharesMetrics};
+use self::upcoming::{Upcoming, UpcomingMemory};
 use crate::host::request::Connection;
 use crate::partitions::{Partition, Partitions};
 use crate::waiting::gather::Wakes;
@@ -27,6 +29,8 @@ use crate::waiting::gather::Wakes;
 /// Time between two rounds over all share partitions, and the number of rounds from one thorough one to the next.
 const ROUND_MS: i64 = 1_000;
 const ROUNDS_PER_THOROUGH: u64 = 30;
+/// Copies of records that are due soon may use this part of the memory of the indexes, in addition to it.
+const UPCOMING_PART: usize = 8;
 
 /// The share partitions and share sessions of a broker.
 pub struct Shares {
@@ -51,6 +55,7 @@ pub struct Shares {
     /// Memory of all indexes, and its limit.
     index_bytes: AtomicUsize,
     index_bytes_max: usize,
+    upcoming: Arc<UpcomingMemory>,
 }
 
 /// What the upkeep has to do.
@@ -131,6 +136,7 @@ impl Shares {
             last_connection: AtomicU64::new(0),
             index_bytes: AtomicUsize::new(0),
             index_bytes_max,
+            upcoming: UpcomingMemory::new(index_bytes_max / UPCOMING_PART),
         }
     }
 
@@ -160,7 +166,8 @@ impl Shares {
             None => {}
         }
         self.is_used.store(true, Ordering::SeqCst);
-        let new = || Arc::new(LeaderShare::new(key.clone(), partition.topic.clone(), led_since));
+        let upcoming = Upcoming::new(self.upcoming.clone());
+        let new = || Arc::new(LeaderShare::new(key.clone(), partition.topic.clone(), led_since, upcoming));
         // Another thread may have added it meanwhile.
         Ok(self.table.write().entry(key.clone()).or_insert_with(new).clone())
     }

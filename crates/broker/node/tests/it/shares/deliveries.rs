@@ -1,6 +1,7 @@
 //! Locks, acknowledgements and dead letters as in Kafka.
 
 use klamm_base::ErrorCode;
+use klamm_base::rng::{Rng, SeededRng};
 use klamm_records::{BatchOptions, BatchView, Batches, Limits, Scratch};
 use klamm_sim::calls::{create_topic, delete_records};
 use klamm_sim::requests::fetch;
@@ -232,28 +233,45 @@ fn rejected_and_undeliverable_records_go_to_the_dead_letter_topic() {
 }
 
 #[test]
-fn dead_letters_that_cannot_be_written_are_logged() {
+fn dead_letters_wait_for_their_topic_and_are_compressed_if_necessary() {
     let mut shares = Shares::with_group(&DEAD_LETTERS);
-    shares.produce_jobs(BatchOptions::default(), &[(None, "a", None), (None, &"large".repeat(1_000), None)]);
-    let mut a = shares.consumer("a");
-    shares.fetch(&mut a);
-    shares.acknowledge(&mut a, &[(0, 0, REJECT)]);
-    assert!(shares.log().contains("from offset 0 to 0: the dead-letter topic dlq.t does not exist"));
-    let configs = [("errors.deadletterqueue.group.enable", "true"), ("max.message.bytes", "2000")];
-    create_topic(&mut shares.sim, &mut shares.admin, "dlq.t", 1, &configs);
-    shares.acknowledge(&mut a, &[(1, 1, REJECT)]);
-    assert_eq!(dead_letters(&mut shares), [["", "1", "Offset rejected by client."]]);
-    assert!(shares.log().contains("its dead letter in dlq.t has only headers"));
+    let large = "large".repeat(1_000);
+    let mut rng = SeededRng::new(1);
+    let random: String = (0..1_000).map(|_| rng.next_u64().to_string()).collect();
     shares.produce_jobs(
         BatchOptions::default(),
-        &[(None, &"x".repeat(1_700), None), (None, &"x".repeat(1_900), None)],
+        &[(None, "a", None), (None, &large, None), (None, &random, None)],
     );
+    let mut a = shares.consumer("a");
     shares.fetch(&mut a);
-    shares.acknowledge(&mut a, &[(2, 3, REJECT)]);
+    shares.acknowledge(&mut a, &[(0, 2, REJECT)]);
+    assert!(shares.log().contains("wait for their letters: the dead-letter topic dlq.t does not exist"));
+    let configs = [("errors.deadletterqueue.group.enable", "true"), ("max.message.bytes", "2000")];
+    create_topic(&mut shares.sim, &mut shares.admin, "dlq.t", 1, &configs);
     assert_eq!(
-        Vec::from_iter(dead_letters(&mut shares).iter().map(|[value, ..]| value.len())),
-        [0, 1_700, 0]
+        Vec::from_iter(dead_letters(&mut shares).into_iter().map(|[value, ..]| value)),
+        ["a", &large, ""]
     );
+    assert!(shares.log().contains("its dead letter in dlq.t has only headers"));
+}
+
+#[test]
+fn a_time_that_is_not_kept_makes_a_dead_letter_with_the_headers() {
+    let group = [&DEAD_LETTERS[..], &[("klamm.share.schedule.enable", "true")]].concat();
+    let mut shares = Shares::with_group(&group);
+    let next_year = (shares.sim.now.wall_ms + 365 * 86_400_000).to_string();
+    shares.produce_jobs(
+        BatchOptions::default(),
+        &[(None, "a", Some("soon".to_owned())), (None, "b", Some(next_year))],
+    );
+    pass(&mut shares.sim, 3_000);
+    let letters = letters_of_new_topic(&mut shares);
+    assert!(letters[0][2].contains("is not a time") && letters[1][2].contains("retention.ms"), "{letters:?}");
+    let response = shares.call(12, &fetch("dlq.t", &[(0, 0)]));
+    let klamm_base::codec::Records::Bytes(bytes) = &response.responses[0].partitions[0].records else {
+        panic!()
+    };
+    assert!(String::from_utf8_lossy(bytes).contains("klamm.deliver.at\u{8}soon"));
 }
 
 #[test]
@@ -292,7 +310,9 @@ fn a_dead_letter_that_the_topic_refuses_takes_no_other_with_it() {
     shares.acknowledge(&mut a, &[(0, 2, REJECT)]);
     let values: Vec<String> = dead_letters(&mut shares).into_iter().map(|[value, ..]| value).collect();
     assert_eq!(values, ["a", "c"]);
-    assert!(shares.log().contains("from offset 1 to 1: the dead-letter topic responds with INVALID_RECORD"));
+    assert!(
+        shares.log().contains("from offset 1 on wait for their letters: the dead-letter topic responds with")
+    );
 }
 
 #[test]
@@ -348,6 +368,9 @@ fn a_dead_letter_is_written_although_its_record_is_deleted_meanwhile() {
     delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 2);
     let mut a = shares.consumer("a");
     assert_eq!(shares.fetch(&mut a), []);
+    pass(&mut shares.sim, 2_000);
+    shares.restart();
+    pass(&mut shares.sim, 3_000);
     assert_eq!(letters_of_new_topic(&mut shares), [["", "1", "Offset rejected by client."]]);
 }
 
@@ -355,6 +378,8 @@ fn a_dead_letter_is_written_although_its_record_is_deleted_meanwhile() {
 fn a_dead_letter_of_a_deleted_group_does_not_change_its_successor() {
     let mut shares = with_pending_letter();
     assert_eq!((super::members::delete_group(&mut shares), shares.reset(0)), (ErrorCode::None, 0));
+    // The leader learns of it in the next round.
+    pass(&mut shares.sim, 2_000);
     assert_eq!(letters_of_new_topic(&mut shares).len(), 0);
     assert!(shares.log().contains("from offset 1 to 1: the group was reset"));
     let mut a = shares.consumer("a");

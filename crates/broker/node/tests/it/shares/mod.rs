@@ -1,6 +1,8 @@
-//! Share groups through frames: [`members`] and their assignments, [`deliveries`] as in Kafka, and [`queues`].
+//! Share groups through frames: [`members`] and their assignments, [`deliveries`] as in Kafka, [`queues`], and
+//! single [`jobs`].
 
 mod deliveries;
+mod jobs;
 mod members;
 mod queues;
 

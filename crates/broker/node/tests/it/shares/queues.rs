@@ -34,11 +34,13 @@ fn records_wait_for_their_header_also_after_a_restart() {
     );
     shares.produce_jobs(options, &jobs);
     let mut a = shares.consumer("a");
-    assert_eq!(next(&mut shares, &mut a), (vec![(2, 3, 1)], 0));
+    assert_eq!(next(&mut shares, &mut a), (vec![(2, 2, 1)], 0));
     assert_eq!(next(&mut shares, &mut a), (vec![(1, 1, 1)], 2_000));
     let counts = shares.offsets().unwrap().klamm_counts.remove(0);
-    assert_eq!((counts.waiting, counts.locked, counts.invalid_headers), (1, 3, 1));
-    shares.acknowledge(&mut a, &[(1, 3, ACCEPT)]);
+    assert_eq!((counts.waiting, counts.locked, counts.invalid_headers), (2, 2, 1));
+    assert_eq!(counts.backlog[0].held, 1);
+    assert!(shares.log().contains("such as offset 3. The header klamm.deliver.at is not a time"));
+    shares.acknowledge(&mut a, &[(1, 2, ACCEPT)]);
     shares.restart();
     let mut a = shares.consumer("a");
     assert_eq!(next(&mut shares, &mut a).0, [(0, 0, 1)]);
@@ -46,7 +48,7 @@ fn records_wait_for_their_header_also_after_a_restart() {
 }
 
 #[test]
-fn the_back_off_doubles_and_does_not_follow_a_closed_session() {
+fn the_back_off_doubles_and_also_follows_a_crash() {
     let mut shares = Shares::with_group(&[
         ("klamm.share.retry.backoff.ms", "1000"),
         ("klamm.share.retry.backoff.max.ms", "3000"),
@@ -61,7 +63,7 @@ fn the_back_off_doubles_and_does_not_follow_a_closed_session() {
     }
     shares.disconnect(a);
     let mut b = shares.consumer("b");
-    assert_eq!(next(&mut shares, &mut b), (vec![(0, 0, 5)], 0));
+    assert_eq!(next(&mut shares, &mut b), (vec![(0, 0, 5)], 2_999));
 }
 
 #[test]
@@ -132,6 +134,8 @@ fn at_the_look_ahead_later_records_are_late_and_the_limit_is_named() {
     assert_eq!((shares.fetch(&mut a), shares.fetch(&mut a)), (vec![(0, 0, 1)], vec![]));
     let counts = shares.offsets().unwrap().klamm_counts.remove(0);
     assert_eq!((&*counts.blocked_by, counts.blocked_offset), ("klamm.share.lookahead.records", 0));
+    pass(&mut shares.sim, 1_000);
+    assert!(shares.log().contains("held back at the limit klamm.share.lookahead.records"));
     shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]);
     assert_eq!(shares.fetch(&mut a), [(1, 2, 1)]);
 }
@@ -167,7 +171,7 @@ fn records_that_compaction_has_removed_are_skipped() {
 fn a_delay_above_its_maximum_is_refused() {
     let mut shares = Shares::new(&[], &[]);
     for configs in [
-        ("klamm.share.delay.ms", "604800001"),
+        ("klamm.share.delay.ms", "315576000001"),
         ("klamm.share.retry.backoff.ms", "900001"),
         ("klamm.share.order", "time"),
     ] {
@@ -188,6 +192,7 @@ fn a_back_off_continues_when_retention_removes_other_records() {
     assert_eq!(shares.fetch(&mut a), []);
     pass(&mut shares.sim, 22_000);
     assert_eq!(shares.fetch(&mut a), [(1, 1, 2)]);
+    assert!(shares.log().contains("has removed 1 unfinished records"));
 }
 
 #[test]

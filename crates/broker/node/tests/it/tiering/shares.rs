@@ -88,3 +88,16 @@ fn a_dead_letter_has_the_remote_record() {
         "{letters:?}"
     );
 }
+
+#[test]
+fn a_local_record_does_not_wait_for_a_store_that_hangs() {
+    let mut shares = Shares::new(&merged(BROKER, &[URL]), TOPIC).and_group(&[("klamm.share.order", "key")]);
+    // The leader reads the records ahead while they are local, so the cache does not have them.
+    pass(&mut shares.sim, 3_000);
+    tier(&mut shares, "a");
+    shares.produce(1);
+    shares.sim.store.faults.always = Some(Mishap::Hang);
+    let mut consumer = shares.consumer("a");
+    let ranges = shares.fetch(&mut consumer);
+    assert!(matches!(ranges[..], [(1.., 6, 1)]), "{ranges:?}");
+}

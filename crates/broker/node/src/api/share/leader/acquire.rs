@@ -11,6 +11,7 @@ use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, ShareParti
 use klamm_settings::ShareGroupConfig;
 
 use super::change_active;
+use super::copying::Copying;
 use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
 use crate::broker::ReplicaManager;
@@ -24,7 +25,7 @@ const EMPTY_READS_MAX: usize = 16;
 /// A fetch in one partition.
 pub(super) struct Acquiring<'a> {
     pub replicas: &'a ReplicaManager,
-    pub share: &'a LeaderShare,
+    pub share: &'a Arc<LeaderShare>,
     pub partition: &'a Arc<Partition>,
     pub config: &'a Arc<ShareGroupConfig>,
     pub demand: &'a Demand,
@@ -165,8 +166,15 @@ impl Acquiring<'_> {
         let replicas = self.replicas;
         let member_id = &self.demand.member_id;
         let Some((first, last)) = bounds(&acquired) else { return Ok(Outcome::Nothing) };
-        let limits = replicas.batch_limits.for_reading();
-        let found = reading::find(self.partition, self.read(first, last), &acquired, limits).await;
+        let copying = Copying {
+            share: self.share.clone(),
+            read: self.read(first, last),
+            acquired: acquired.clone(),
+            limits: replicas.batch_limits.for_reading(),
+            schedule: self.config.queue.filter(|queue| queue.has_schedule),
+            now_ms: replicas.common.host.clock.wall_ms(),
+        };
+        let found = reading::find(self.partition, copying).await;
         let Found { payload, end, missing } = match found {
             Ok(found) => found,
             Err(error) => {

@@ -26,6 +26,8 @@ const LETTERS_MAX: usize = 500;
 /// Pause after a failure, and minimum time between two lines about failures in the log.
 const RETRY_MS: i64 = 500;
 const REPORT_PAUSE_MS: i64 = 60_000;
+/// Pause after a letter that is refused in any form, which bounds the work for many of them.
+const REFUSED_PAUSE_MS: i64 = 10;
 
 /// Why dead letters were not written.
 enum Failure {
@@ -54,18 +56,22 @@ impl From<ErrorCode> for Failure {
 }
 
 /// Writes dead letters until no record is dead. The letters of a refused batch are sent one by one, and a
-/// refused letter once more without its record.
+/// refused letter once more without its record. If it is refused then too, the later letters go first.
 pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
     // Number of letters that are still to be sent one by one, because their batch was refused.
     let mut single_letters: usize = 0;
     // The offset of the last letter that was refused on its own, and the error.
     let mut refused_letter: Option<(i64, ErrorCode)> = None;
+    // The dead records below this offset have had their turn in this pass.
+    let mut from = 0;
     let mut quiet_until = Mono::ZERO;
     loop {
         let letters_max = if single_letters > 0 { 1 } else { LETTERS_MAX };
-        let dead = next_dead(&share, letters_max);
+        let Some(dead) = next_dead(&share, from, letters_max) else { return };
         if dead.is_empty() {
-            return;
+            from = 0;
+            replicas.common.sleep(RETRY_MS).await;
+            continue;
         }
         let first = dead[0].first;
         let last = dead[dead.len() - 1].last;
@@ -97,6 +103,10 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
             }
             Err(failure) => {
                 refused_letter = None;
+                if matches!(failure, Failure::Refused(_)) {
+                    from = last + 1;
+                    single_letters = single_letters.saturating_sub(1);
+                }
                 pause(&replicas, &share, &dead, failure, &mut quiet_until).await;
                 continue;
             }
@@ -130,6 +140,7 @@ async fn pause(
         });
     };
     let now = common.host.clock.mono();
+    let pause_ms = if matches!(failure, Failure::Refused(_)) { REFUSED_PAUSE_MS } else { RETRY_MS };
     // Creating the topic is no failure.
     if now >= *quiet_until && !matches!(failure, Failure::Temporary(ErrorCode::None)) {
         *quiet_until = now.plus_ms(REPORT_PAUSE_MS);
@@ -142,7 +153,7 @@ async fn pause(
             Failure::NoTopic => {}
         }
     }
-    common.sleep(RETRY_MS).await;
+    common.sleep(pause_ms).await;
     let was_reset = share.state.lock().dropped_with() == Some(ErrorCode::FencedStateEpoch);
     if was_reset {
         let why = "the group was reset while its dead-letter topic was not available".to_owned();
@@ -150,18 +161,21 @@ async fn pause(
     }
 }
 
-/// The next dead records, each in a range of its own. If there are none, it notes under the same lock that
-/// the task ends, so that the next dead record gets a new task.
-fn next_dead(share: &LeaderShare, records_max: usize) -> Vec<DeadRange> {
+/// The next dead records from `from` on, each in a range of its own. `None` if no record is dead. It then notes
+/// under the same lock that the task ends, so that the next dead record gets a new task.
+fn next_dead(share: &LeaderShare, from: i64, records_max: usize) -> Option<Vec<DeadRange>> {
     let singly = |range: DeadRange| {
-        (range.first..=range.last).map(move |offset| DeadRange { first: offset, last: offset, ..range })
+        (range.first.max(from)..=range.last).map(move |offset| DeadRange {
+            first: offset,
+            last: offset,
+            ..range
+        })
     };
     let mut leader = share.state.lock();
-    let dead: Vec<DeadRange> = match leader.active() {
-        Ok(partition) => partition.dead().flat_map(singly).take(records_max).collect(),
-        Err(_) => Vec::new(),
-    };
-    leader.writes_dead_letters = !dead.is_empty();
+    let partition = leader.active().ok().filter(|partition| partition.has_dead());
+    let dead =
+        partition.map(|partition| partition.dead_from(from).flat_map(singly).take(records_max).collect());
+    leader.writes_dead_letters = dead.is_some();
     dead
 }
 

@@ -3,7 +3,7 @@
 //! * [`member`] – the sender of a request, and its acknowledgements
 //! * [`fetch`] – goes through the partitions of a fetch, and waits until they have records
 //! * `acquire` – acquires the records of one partition; `locks` – stores or undoes their locks
-//! * [`reading`] – reads the bytes of acquired records
+//! * [`reading`] – reads the bytes of acquired records; `copying` – takes them out of their batches
 //! * `spans` – finds the batches in a part of the log
 //! * `scan` – reads the log ahead for an index
 //! * `storage` – reads and writes the state at the share coordinator
@@ -15,6 +15,7 @@
 mod acquire;
 pub mod actions;
 pub mod announcements;
+mod copying;
 mod dead_letters;
 pub mod fetch;
 mod letters;

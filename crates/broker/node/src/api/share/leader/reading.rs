@@ -6,11 +6,10 @@ use bytes::Bytes;
 use klamm_base::ErrorCode;
 use klamm_coordinator::share::partition::Acquired;
 use klamm_log::FileSlice;
-use klamm_records::compact::select;
-use klamm_records::{BatchView, Limits, Scratch};
 
+use super::copying::Copying;
 use super::on_reader_thread;
-use super::spans::{Span, SpanRead, Spans};
+use super::spans::{SpanRead, Spans};
 use crate::partitions::Partition;
 
 /// Acquired offsets, and batches that contain their records.
@@ -65,15 +64,11 @@ pub(super) async fn spans(partition: &Arc<Partition>, read: SpanRead) -> Result<
     Box::pin(loading).await
 }
 
-/// Reads the records of acquired offsets, all of which are within `read`. The stored batches are sent as they
-/// are if at least half of their offsets are acquired. Otherwise the response gets a copy with only the
-/// acquired records.
-pub(super) async fn find(
-    partition: &Arc<Partition>,
-    read: SpanRead,
-    acquired: &[Acquired],
-    limits: Limits,
-) -> Result<Found, ErrorCode> {
+/// Reads the records of acquired offsets. The stored batches are sent as they are if at least half of their offsets
+/// are acquired. Otherwise the response gets a copy with only the acquired records.
+pub(super) async fn find(partition: &Arc<Partition>, copying: Copying) -> Result<Found, ErrorCode> {
+    let read = copying.read;
+    let acquired = &copying.acquired;
     let count: i64 = acquired.iter().map(Acquired::size).sum();
     let is_dense = read.last - read.first < 2 * count;
     if is_dense {
@@ -86,78 +81,11 @@ pub(super) async fn find(
             return Ok(Found { payload, end: spans.end, missing: gaps(read.first, &spans) });
         }
     }
-    let acquired = acquired.to_vec();
-    Box::pin(on_reader_thread(partition, move |partition, scratch| {
-        copy(partition, read, &acquired, &limits, scratch)
-    }))
-    .await
-}
-
-/// Copies batch after batch, until the response is full or a batch cannot be read. The earlier batches are sent even
-/// then: the cache of remote storage may never have all batches at the same time.
-fn copy(
-    partition: &Partition,
-    read: SpanRead,
-    acquired: &[Acquired],
-    limits: &Limits,
-    scratch: &mut Scratch,
-) -> Result<Found, ErrorCode> {
-    let mut copied = Vec::new();
-    let mut missing = Vec::new();
-    let mut end = read.first;
-    while let Some(next) = within(acquired, end, i64::MAX).next() {
-        let spans = match SpanRead::one_batch(next.first, read.reads_committed).run(partition) {
-            Err(_) if end > read.first => break,
-            spans => spans?,
-        };
-        let mut absent = gaps(next.first, &spans);
-        let batch = match spans.all.first() {
-            Some(span) => acquired_part(span, spans.bytes()?, acquired, limits, scratch, &mut absent)?,
-            None => Bytes::new(),
-        };
-        let has_progress = spans.end > next.first;
-        let may_exceed = copied.is_empty() && read.min_one_batch;
-        let fits = may_exceed || copied.len() + batch.len() <= read.max_bytes as usize;
-        if !has_progress || !fits {
-            break;
-        }
-        copied.extend_from_slice(&batch);
-        missing.append(&mut absent);
-        end = spans.end;
-    }
-    let payload = if copied.is_empty() { Payload::None } else { Payload::Bytes(copied.into()) };
-    Ok(Found { payload, end, missing })
-}
-
-/// A batch with the acquired records of a stored batch; that is the stored one unless a copy is worthwhile.
-/// If it makes a copy, it adds the acquired offsets that have no record to `missing`.
-fn acquired_part(
-    span: &Span,
-    stored: Vec<u8>,
-    acquired: &[Acquired],
-    limits: &Limits,
-    scratch: &mut Scratch,
-    missing: &mut Vec<(i64, i64)>,
-) -> Result<Bytes, ErrorCode> {
-    let offsets: Vec<i64> =
-        within(acquired, span.first, span.last).flat_map(|range| range.first..=range.last).collect();
-    let is_sparse = span.last - span.first >= 2 * offsets.len() as i64;
-    if !is_sparse {
-        return Ok(stored.into());
-    }
-    // Batches of the older formats are sent whole.
-    let Ok(batch) = BatchView::parse(&stored) else { return Ok(stored.into()) };
-    // The copy gets a new checksum, so the consumer could not notice damage.
-    batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
-    let (part, absent) = select(&batch, &offsets, limits, scratch).map_err(|_| ErrorCode::CorruptMessage)?;
-    missing.extend(absent.into_iter().map(|offset| (offset, offset)));
-    let Some(part) = part else { return Ok(Bytes::new()) };
-    // The copy is not compressed, so it may be larger than the whole batch.
-    Ok(if part.len() < stored.len() { part } else { stored.into() })
+    Box::pin(on_reader_thread(partition, move |partition, scratch| copying.run(partition, scratch))).await
 }
 
 /// The ranges of offsets from `first` to the end of `spans` that are in no batch.
-fn gaps(first: i64, spans: &Spans) -> Vec<(i64, i64)> {
+pub(super) fn gaps(first: i64, spans: &Spans) -> Vec<(i64, i64)> {
     let mut gaps = Vec::new();
     let mut next = first;
     for span in &spans.all {

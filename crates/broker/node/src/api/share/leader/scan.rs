@@ -111,10 +111,8 @@ fn read(
             if record.offset < first {
                 return;
             }
-            let headers =
-                record.headers.iter().filter(|header| config.has_schedule && header.key == DELIVER_AT);
-            let deliver_at = headers.last().map(|header| header.value.unwrap_or_default());
-            let due = due_time(&config, or_now(record.timestamp), deliver_at, horizon);
+            let header = deliver_at(record).filter(|_| config.has_schedule);
+            let due = due_time(&config, or_now(record.timestamp), header, horizon);
             let due_ms = due.at_ms.unwrap_or(arrived_ms);
             let key = if config.is_ordered { record.key.map(key_hash) } else { None };
             push(
@@ -124,6 +122,12 @@ fn read(
         })?;
     }
     Ok(ScanResult { records, end: spans.end, arrived_ms })
+}
+
+/// The value of the last header with the time of a record.
+pub(super) fn deliver_at<'a>(record: &Record<'a>) -> Option<&'a [u8]> {
+    let header = record.headers.iter().filter(|header| header.key == DELIVER_AT).last()?;
+    Some(header.value.unwrap_or_default())
 }
 
 /// Appends records. They extend the previous entry if both have the same time and no key.

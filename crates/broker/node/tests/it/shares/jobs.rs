@@ -1,0 +1,137 @@
+//! Leases and actions on single jobs, and locks that outlast connections and leaders.
+
+use klamm_base::ErrorCode;
+use klamm_records::BatchOptions;
+use klamm_wire::ShareAcknowledgeRequest;
+use klamm_wire::jobs::{JobAction, Lease, action, outcome};
+use klamm_wire::share_acknowledge::{AcknowledgePartition, AcknowledgeTopic};
+
+use super::{ACCEPT, Ranges, Shares, acquired, pass, sent};
+
+const HOUR_MS: i64 = 3_600_000;
+
+fn lease(shares: &mut Shares, holder: &str, lock_ms: i32) -> Ranges {
+    let mut consumer = shares.consumer(holder);
+    acquired(&shares.fetch_with(&mut consumer, |request| {
+        request.share_session_epoch = -1;
+        request.max_wait_ms = 0;
+        request.klamm_lease = vec![Lease { lock_ms, only_waits: false }];
+    }))
+}
+
+pub fn act(shares: &mut Shares, offset: i64, kind: i8, holder: &str, ms: i32) -> i8 {
+    let klamm_actions = vec![JobAction { offset, kind, holder: holder.to_owned(), ms }];
+    let partitions = vec![AcknowledgePartition { klamm_actions, ..Default::default() }];
+    let request = ShareAcknowledgeRequest {
+        group_id: Some("g".to_owned()),
+        member_id: Some("any".to_owned()),
+        share_session_epoch: -1,
+        topics: vec![AcknowledgeTopic { topic_id: shares.topic_id, partitions }],
+        ..Default::default()
+    };
+    shares.call(2, &request).responses[0].partitions[0].klamm_outcomes[0]
+}
+
+#[test]
+fn a_lease_outlasts_a_restart_and_only_its_holder_can_end_it() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(3);
+    assert_eq!(lease(&mut shares, "a", 60_000), [(0, 2, 1)]);
+    shares.restart();
+    assert_eq!(act(&mut shares, 0, action::ACCEPT, "b", -1), outcome::NOT_LOCKED);
+    assert_eq!(act(&mut shares, 0, action::ACCEPT, "a", -1), outcome::DONE);
+    assert_eq!(act(&mut shares, 0, action::ACCEPT, "a", -1), outcome::FINISHED);
+    assert_eq!(act(&mut shares, 1, action::EXTEND, "a", 200_000), outcome::DONE);
+    assert_eq!(act(&mut shares, 2, action::RELEASE, "a", 100_000), outcome::DONE);
+    assert_eq!(act(&mut shares, 3, action::ACCEPT, "a", -1), outcome::UNKNOWN);
+    shares.restart();
+    pass(&mut shares.sim, 90_000);
+    assert_eq!(lease(&mut shares, "b", 500_000), []);
+    pass(&mut shares.sim, 20_000);
+    assert_eq!(lease(&mut shares, "b", 500_000), [(2, 2, 2)]);
+    pass(&mut shares.sim, 100_000);
+    assert_eq!(act(&mut shares, 1, action::ACCEPT, "a", -1), outcome::NOT_LOCKED);
+    assert_eq!(lease(&mut shares, "b", 0), [(1, 1, 2)]);
+}
+
+#[test]
+fn after_a_restart_only_its_member_gets_a_locked_record() {
+    for group in [&[][..], &[("klamm.share.order", "key")]] {
+        let mut shares = Shares::with_group(group);
+        shares.produce(1);
+        let mut a = shares.consumer("a");
+        assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);
+        pass(&mut shares.sim, 1_000);
+        shares.restart();
+        let mut b = shares.consumer("b");
+        assert_eq!(shares.fetch(&mut b), []);
+        let mut a = shares.consumer("a");
+        assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);
+        assert_eq!(shares.acknowledge(&mut a, &[(0, 0, ACCEPT)]), ErrorCode::None);
+    }
+}
+
+#[test]
+fn a_lock_of_hours_outlasts_its_connection() {
+    let mut shares = Shares::with_group(&[("klamm.share.lock.duration.ms", "7200000")]);
+    shares.produce(1);
+    let mut a = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut a), [(0, 0, 1)]);
+    let mut reconnected = shares.consumer("a");
+    reconnected.epoch = a.epoch;
+    shares.disconnect(a);
+    pass(&mut shares.sim, HOUR_MS / 10);
+    let mut b = shares.consumer("b");
+    assert_eq!(shares.fetch(&mut b), []);
+    assert_eq!(shares.acknowledge(&mut reconnected, &[(0, 0, ACCEPT)]), ErrorCode::None);
+}
+
+#[test]
+fn an_operator_runs_and_cancels_jobs_for_good() {
+    let mut shares = Shares::with_group(&[("klamm.share.schedule.enable", "true")]);
+    let later = Some((shares.sim.now.wall_ms + 24 * HOUR_MS).to_string());
+    shares.produce_jobs(BatchOptions::default(), &vec![(None, "v", later); 3]);
+    pass(&mut shares.sim, 3_000);
+    assert_eq!(act(&mut shares, 0, action::CANCEL, "", -1), outcome::DONE);
+    assert_eq!(act(&mut shares, 1, action::RUN_NOW, "", -1), outcome::DONE);
+    shares.restart();
+    // No consumer is needed for the counts.
+    pass(&mut shares.sim, 10_000);
+    let backlog = shares.offsets().unwrap().klamm_counts.remove(0).backlog.remove(0);
+    assert_eq!((backlog.due, backlog.scheduled), (1, 1));
+    assert!(backlog.oldest_due_age_ms >= 7_000, "{backlog:?}");
+    let mut a = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut a), [(1, 1, 1)]);
+    assert_eq!(act(&mut shares, 1, action::CANCEL, "", -1), outcome::LOCKED);
+}
+
+#[test]
+fn the_backlog_of_a_plain_group_is_known_without_consumers() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(7);
+    shares.restart();
+    pass(&mut shares.sim, 10_000);
+    let backlog = shares.offsets().unwrap().klamm_counts.remove(0).backlog.remove(0);
+    assert!(backlog.due == 7 && backlog.oldest_due_age_ms >= 10_000, "{backlog:?}");
+}
+
+#[test]
+fn records_from_all_over_a_large_batch_are_sent_once_and_in_order() {
+    const JOBS: i64 = 640;
+    let mut shares = Shares::with_group(&[("klamm.share.schedule.enable", "true")]);
+    let begin_ms = shares.sim.now.wall_ms + 1_000;
+    let job = |offset: i64| (None, "v", Some((begin_ms + offset * 77 % JOBS * 10).to_string()));
+    shares.produce_jobs(BatchOptions::default(), &Vec::from_iter((0..JOBS).map(job)));
+    let mut a = shares.consumer("a");
+    let mut all = Vec::new();
+    while all.len() < JOBS as usize {
+        pass(&mut shares.sim, 130);
+        let response = shares.fetch_with(&mut a, |request| request.max_wait_ms = 5_000);
+        let offsets =
+            Vec::from_iter(acquired(&response).into_iter().flat_map(|(first, last, _)| first..=last));
+        assert_eq!(sent(&response), offsets);
+        all.extend(offsets);
+    }
+    all.sort_unstable();
+    assert_eq!(all, Vec::from_iter(0..JOBS));
+}
