@@ -1,11 +1,15 @@
 """Measures queues with very many waiting records: how late they are delivered, and how soon a new leader continues.
 
 It asserts that no record is early or lost, but no speed."""
+import bisect
+import collections
+import itertools
 import pathlib
 import random
 import re
-import statistics
 import time
+
+from confluent_kafka import Producer
 
 from brokers import Broker, Record, Session, batch
 from jobs import Worker
@@ -14,12 +18,9 @@ from nodes import KLAMM, Cluster, single
 from wait import wait_for
 
 SCHEDULED = {"share.auto.offset.reset": "earliest", "klamm.share.schedule.enable": "true"}
-PARTITIONS, WAITING = 100, 100_000
-# Partitions share this number of schedules, because Python builds batches slowly.
-SCHEDULES = 10
-BATCH = 1_000
-# Records are due within an hour, which begins when all are written and read ahead. Its beginning is measured.
-LEAD_MS, SPREAD_MS, MEASURED_MS = 60_000, 3_600_000, 60_000
+JOBS, WAITING = 10_000_000, 100_000
+# The first job is due when all are written and read ahead, and the last one this much later.
+LEAD_MS, SPREAD_MS = 100_000, 400_000
 
 
 def now_ms() -> int:
@@ -30,30 +31,48 @@ def job(due: int, size: int = 0) -> Record:
     return b"key", (b"accept-%d" % due).ljust(size), [("klamm.deliver.at", b"%d" % due)]
 
 
+def schedule(bootstrap: str, seed: int, begin: int) -> None:
+    """Writes the jobs with librdkafka's defaults, which make batches of thousands of records."""
+    chance = random.Random(seed)
+    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "queue.buffering.max.messages": JOBS})
+    for _ in range(JOBS):
+        due = b"%d" % (begin + chance.randrange(SPREAD_MS))
+        producer.produce("jobs", b"accept-" + due, b"key", headers=[("klamm.deliver.at", due)])
+    assert producer.flush(60) == 0
+
+
+def late_jobs(output: pathlib.Path) -> collections.Counter[int]:
+    """The number of jobs for each lateness in milliseconds. Each job must have been delivered once."""
+    seen = bytearray(JOBS)
+    late: collections.Counter[int] = collections.Counter()
+    with open(output) as lines:
+        for line in lines:
+            if line.startswith("got"):
+                _, _, _, offset, _, at, _, value = line.split()
+                seen[int(offset)] += 1
+                late[int(at) - int(value.removeprefix("accept-"))] += 1
+    assert seen.count(1) == JOBS, f"{seen.count(0)} jobs were not delivered, and {JOBS - seen.count(0) - seen.count(1)} twice"
+    return late
+
+
 def lateness(home: pathlib.Path, seed: int) -> None:
-    chance, begin = random.Random(seed), now_ms() + LEAD_MS
-    dues = [[begin + chance.randrange(SPREAD_MS) for _ in range(WAITING)] for _ in range(SCHEDULES)]
     with single(home, KLAMM) as node, Broker(node.bootstrap) as broker:
-        broker.create("jobs", [[1]] * PARTITIONS)
+        broker.create("jobs", [[1]])
         broker.configure("group", SCHEDULED)
         with Worker("franz-go", home, node.bootstrap, "jobs", [f"group/{number}" for number in range(4)]) as worker:
-            for number, schedule in enumerate(dues):
-                for first in range(0, WAITING, BATCH):
-                    data = batch([job(due) for due in schedule[first:first + BATCH]])
-                    for partition in range(number, PARTITIONS, SCHEDULES):
-                        broker.produce("jobs", data, partition)
+            begin = now_ms() + LEAD_MS
+            schedule(node.bootstrap, seed, begin)
             assert now_ms() < begin, "the records were not written before the first one was due"
-            time.sleep((begin + MEASURED_MS - now_ms()) / 1000 + 2)
+            time.sleep((begin + SPREAD_MS - now_ms()) / 1000)
+            worker.wait_until_finished(broker, "group", "jobs", [JOBS])
             peak = re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[0]
-            deliveries = worker.deliveries("group")
-    late = {place: own[0].got_ms - dues[place[0] % SCHEDULES][place[1]] for place, own in deliveries.items()}
-    assert min(late.values()) >= 0, f"a record was {-min(late.values())} ms early"
-    measured = [(partition, offset) for number, schedule in enumerate(dues) for offset, due in enumerate(schedule)
-                if due < begin + MEASURED_MS for partition in range(number, PARTITIONS, SCHEDULES)]
-    assert late.keys() >= set(measured), f"{len(set(measured) - late.keys())} due records were not delivered"
-    cuts = statistics.quantiles([late[place] for place in measured], n=100)
-    print(f"{PARTITIONS * WAITING:,} waiting records: {len(measured):,} were due, {cuts[49]:.0f} ms late at the median and "
-          f"{cuts[98]:.0f} ms at p99; peak memory {int(peak) * 1024 / 1e6:.0f} MB", flush=True)
+    late = late_jobs(worker.output)
+    assert min(late) >= 0, f"a record was {-min(late)} ms early"
+    times = sorted(late)
+    counts = list(itertools.accumulate(late[ms] for ms in times))
+    median, p99 = (times[bisect.bisect_left(counts, JOBS * part)] for part in (0.5, 0.99))
+    print(f"{JOBS:,} jobs in one partition, {JOBS * 1000 // SPREAD_MS:,} due each second: {median} ms late at the median, "
+          f"{p99} ms at p99 and {times[-1]} ms at most; peak memory {int(peak) * 1024 / 1e6:.0f} MB", flush=True)
 
 
 def failover(home: pathlib.Path) -> None:

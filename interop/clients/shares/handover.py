@@ -130,6 +130,48 @@ def directory(home: pathlib.Path, seed: int) -> None:
     print(f"directory: {len(groups)} groups have continued on both brokers")
 
 
+def large(home: pathlib.Path) -> None:
+    """Every second job is done, which needs more ranges than Kafka can store. Klamm repeats none, and Kafka skips none."""
+    jobs = 110_000
+    later = set(range(0, jobs, 2))
+    folder = Folder(home, 1, settings=[*SETTINGS, "share.coordinator.snapshot.update.records.per.snapshot=3",
+                                       "share.coordinator.cold.partition.snapshot.interval.ms=500"])
+    folder.format("klamm")
+    for turn, who in enumerate(("klamm", "klamm", "jvm")):
+        node = folder.broker(who).start()
+        try:
+            with Broker(node.bootstrap) as broker:
+                if turn == 0:
+                    broker.create("jobs")
+                    broker.configure("group", GROUP | {"klamm.share.schedule.enable": "true"})
+                    broker.join("group", "member", "jobs")
+                    data = batch([(None, b"", [LATER]), (None, b"", [])] * 500)
+                    for _ in range(jobs // 1000):
+                        broker.produce("jobs", data)
+                broker.ids["jobs"] = broker.plain.ask("Metadata", topics=[{"name": "jobs", "topic_id": None}]).topics[0].topic_id
+                broker.wait_for_leader("jobs")
+                missing = [set(range(jobs)) - later, {jobs}, later][turn].copy()
+                if turn == 1:
+                    broker.produce("jobs", batch([PLAIN]))
+                repeated = accept_all(Session(broker, "group", "jobs"), missing)
+                assert who == "jvm" or not repeated, f"{repeated} jobs were early or repeated"
+                assert node.stop() == 0
+        finally:
+            node.kill()
+    print(f"large: Kafka has delivered all {len(later):,} waiting jobs, and has repeated {repeated:,} finished ones")
+
+
+def accept_all(session: Session, missing: set[int]) -> int:
+    """Accepts records until none is missing. Returns the number of other records among them."""
+    others = 0
+    while missing:
+        taken = wait_for("further records are acquired", lambda: session.fetch(2000), 60)
+        session.acknowledge(dict.fromkeys(sorted(taken), ACCEPT))
+        others += len(taken.keys() - missing)
+        missing.difference_update(taken)
+    return others
+
+
 def mixed(home: pathlib.Path, seed: int) -> None:
     """The leader, the share coordinator and the group coordinator are Klamm (1) or Kafka (2), in all eight combinations."""
     with Cluster(home, [1, 2], [1], {2: KAFKA}, [*FEW_PARTITIONS, *SETTINGS]) as cluster, Broker(cluster.nodes[1].bootstrap) as broker:

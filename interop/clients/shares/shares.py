@@ -15,6 +15,7 @@ from parts import Part, run_parts
 PARTS: dict[str, Part] = {
     "responses": lambda home, options: responses.run(home, range(options.seed, options.seed + options.seeds)),
     "directory": lambda home, options: handover.directory(home, options.seed),
+    "large": lambda home, _: handover.large(home),
     "mixed": lambda home, options: handover.mixed(home, options.seed),
     "kills": lambda home, options: kills.run(home, options.seed, options.kills),
     "outage": lambda home, _: outage.run(home),
