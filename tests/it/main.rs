@@ -20,6 +20,7 @@ mod quorum;
 mod readers;
 mod readme;
 mod registry;
+mod rest;
 mod scripts;
 mod secure;
 mod serializers;

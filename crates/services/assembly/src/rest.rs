@@ -106,6 +106,10 @@ impl LocalNode for NodeAccounts {
         (config.cleanup_delete && config.retention_ms >= 0).then_some(config.retention_ms)
     }
 
+    fn dead_letter_prefix(&self) -> Arc<str> {
+        self.0.node.settings().groups.share.dead_letter_topic_prefix.clone()
+    }
+
     fn creates_topics(&self) -> bool {
         self.0.node.settings().topics.auto_create
     }

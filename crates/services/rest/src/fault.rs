@@ -112,6 +112,12 @@ impl From<ClientFault> for Fault {
             Some(ErrorCode::ShareSessionNotFound) => {
                 Fault::new(kind, "the leader of the partition is a broker that has no queues over HTTP")
             }
+            Some(ErrorCode::InvalidTopicException) => Fault::new(
+                kind,
+                format!(
+                    "{fault}; a topic must not be internal, and its name has only ASCII letters, digits, '.', '_' and '-'"
+                ),
+            ),
             _ => Fault::new(kind, fault),
         }
     }

@@ -39,6 +39,9 @@ pub trait LocalNode: Send + Sync {
     /// The age at which the topic's records are deleted, if there is one.
     fn retention_ms(&self, topic: &str) -> Option<i64>;
 
+    /// The value of `errors.deadletterqueue.topic.name.prefix`.
+    fn dead_letter_prefix(&self) -> Arc<str>;
+
     /// The value of `auto.create.topics.enable`.
     fn creates_topics(&self) -> bool;
 }

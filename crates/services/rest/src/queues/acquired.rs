@@ -68,3 +68,39 @@ impl Acquired {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use klamm_records::{BatchBuilder, BatchOptions, EndTxnMarker, end_txn_batch};
+    use klamm_wire::share_fetch::AcquiredRecords;
+
+    use super::*;
+
+    fn three_records(base_offset: i64) -> Vec<u8> {
+        let mut builder = BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::default() });
+        for _ in 0..3 {
+            builder.append(5, None, Some(b"value"), &[]).unwrap();
+        }
+        builder.build(&mut Scratch::default()).to_vec()
+    }
+
+    #[test]
+    fn only_offsets_that_certainly_have_no_record_are_gaps() {
+        let mut marker = end_txn_batch(7, 0, 5, true, EndTxnMarker { coordinator_epoch: 0 }).to_vec();
+        marker[..8].copy_from_slice(&3_i64.to_be_bytes());
+        let mut damaged = three_records(4);
+        *damaged.last_mut().unwrap() ^= 1;
+        let batches = [three_records(0), marker, damaged, three_records(9)].concat();
+        let range =
+            |(first_offset, last_offset)| AcquiredRecords { first_offset, last_offset, delivery_count: 1 };
+        let data = PartitionData {
+            records: Records::Bytes(batches.into()),
+            acquired_records: [(1, 1), (3, 4), (8, 9), (11, 12)].map(range).into(),
+            ..PartitionData::default()
+        };
+        let acquired = Acquired::of("jobs", data);
+        assert_eq!(Vec::from_iter(acquired.jobs.iter().map(|(record, _)| record.offset)), [1, 9, 11]);
+        assert_eq!(acquired.gaps, [3, 8, 12]);
+        assert_eq!(acquired.damaged, [4]);
+    }
+}

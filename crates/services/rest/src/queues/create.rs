@@ -71,6 +71,7 @@ fn group_changes(
 ) -> Result<Properties> {
     let mut defaults = DEFAULTS.to_vec();
     if let Some(name) = dead_letter_topic {
+        check_dead_letter_topic(call, name)?;
         if given.insert(DEAD_LETTER_TOPIC.to_owned(), name.to_owned()).is_some() {
             return Err(Fault::invalid(format!("give either dead_letter_topic or {DEAD_LETTER_TOPIC}")));
         }
@@ -81,6 +82,19 @@ fn group_changes(
         given.entry(name.to_owned()).or_insert_with(|| value.to_owned());
     }
     Ok(given)
+}
+
+/// The brokers would take any name, and complain only at the first dead job.
+fn check_dead_letter_topic(call: &Call<'_>, name: &str) -> Result<()> {
+    let prefix = call.context.options.node.dead_letter_prefix();
+    let cause = match name {
+        _ if !name.starts_with(&*prefix) => {
+            format!("must begin with {prefix} (errors.deadletterqueue.topic.name.prefix)")
+        }
+        _ if name == call.parameter("topic") => "must not be the topic of the queue".to_owned(),
+        _ => return Ok(()),
+    };
+    Err(Fault::invalid(format!("dead_letter_topic: it {cause}")))
 }
 
 async fn alter(

@@ -1,0 +1,101 @@
+//! Logins, ACLs, quotas, and pages of other sites.
+
+use std::net::Ipv4Addr;
+
+use serde_json::json;
+
+use super::harness::{Dev, Queue, ask, eventually, receipts, start};
+use crate::process::refusal;
+
+fn allow(dev: &Dev, rule: &str) {
+    let words = ["kafka-acls", "--add", "--allow-principal", "User:app"].into_iter().chain(rule.split(' '));
+    dev.tool(&Vec::from_iter(words), "");
+}
+
+#[test]
+fn the_logins_and_acls_of_the_cluster_apply() {
+    let (dev, apis) = start(&["--secure"]);
+    let admin = Queue::create(&apis[0], "mails/senders", json!({}));
+    let nobody = apis[0].with("authorization", "");
+    assert_eq!(nobody.raw("GET", "/topics", "").field("www-authenticate"), Some("Basic realm=\"REST API\""));
+    assert_eq!(ask(&nobody, "GET", "/topics", "").1["error_code"], 40101);
+    admin.through(&apis[0].with_password("admin", "wrong")).refused(
+        "receive",
+        json!({}),
+        (401, "unauthenticated"),
+    );
+
+    let app = admin.through(&apis[0].with_password("app", &dev.password("app")));
+    let job = json!({"jobs": [{"value": 1, "delay_ms": 1}]});
+    app.refused("send", job.clone(), (403, "forbidden"));
+    allow(&dev, "--operation Read --topic mails");
+    eventually("the topic is visible", || app.api.raw("GET", "/topics/mails", "").status == 200);
+    assert!(app.refused("send", job.clone(), (403, "forbidden")).contains("Write on topic mails"));
+    assert!(app.refused("receive", json!({}), (403, "forbidden")).contains("Read on the group"));
+    allow(&dev, "--operation Write --topic mails");
+    eventually("the user can send", || app.post("send", job.clone()).0 == 200);
+    let locked = admin.next();
+    app.refused("release", receipts([&locked]), (403, "forbidden"));
+    allow(&dev, "--operation Read --group senders");
+    eventually("the user can release", || app.post("release", receipts([&locked])).0 == 200);
+    app.ok("acknowledge", receipts([&app.next()]));
+    assert_eq!(ask(&app.api, "PUT", &app.path, r#"{"settings": {"klamm.share.order": "key"}}"#).0, 403);
+
+    dev.tool(
+        &[
+            "kafka-acls",
+            "--add",
+            "--deny-principal",
+            "User:app",
+            "--deny-host",
+            "127.0.0.7",
+            "--topic",
+            "mails",
+        ],
+        "",
+    );
+    let remote = app.through(&app.api.sent_from(Ipv4Addr::new(127, 0, 0, 7)));
+    eventually("the ACL for the host applies", || remote.post("receive", json!({})).0 == 403);
+}
+
+#[test]
+fn a_quota_slows_a_worker_down_and_loses_no_job() {
+    let (dev, apis) = start(&[]);
+    let queue = Queue::create(&apis[0], "mails/senders", json!({}));
+    for _ in 0..20 {
+        queue.send(json!("x".repeat(20_000)));
+    }
+    let quota = |change: &[&str]| {
+        dev.tool(&[&["kafka-configs", "--alter", "--client", "klamm-rest"], change].concat(), "");
+    };
+    quota(&["--add-config", "consumer_byte_rate=5000"]);
+    let mut jobs = Vec::new();
+    eventually("the worker is told of the quota", || {
+        let (status, response) = queue.post("receive", json!({"lock_ms": 3_600_000}));
+        jobs.extend(response["jobs"].as_array().cloned().unwrap_or_default());
+        status == 429 || (jobs.len() < 20 && response["jobs"] == json!([]))
+    });
+    quota(&["--delete-config", "consumer_byte_rate"]);
+    jobs.extend(queue.take(20 - jobs.len(), json!({})));
+    assert!(jobs.iter().all(|job| job["deliveries"] == 1));
+    queue.ok("acknowledge", receipts(&jobs));
+}
+
+#[test]
+fn pages_of_other_sites_are_refused() {
+    let (_dev, apis) = start(&[]);
+    let queue = Queue::create(&apis[0], "mails/senders", json!({}));
+    queue.through(&apis[0].with("origin", "http://other.example")).refused(
+        "receive",
+        json!({}),
+        (403, "forbidden"),
+    );
+    assert_eq!(apis[0].with("host", "other.example").raw("GET", "/topics", "").status, 421);
+}
+
+#[test]
+fn the_service_is_open_to_others_only_by_a_setting() {
+    let arguments = ["dev", "--ephemeral", "--port", "0", "--rest-port", "0", "--override"];
+    let line = refusal(&[&arguments[..], &["klamm.rest.listeners=http://:0"]].concat());
+    assert!(line.contains("klamm.rest.allow.anonymous=true"), "{line}");
+}
