@@ -1,5 +1,5 @@
 """promtool shows that each alert fires for its cause. Prometheus scrapes three nodes: each of their metrics in the rules and the dashboard
-exists, every panel has data, and no alert is pending."""
+exists, every panel has data, and no alert is pending. queues.py then checks the query for KEDA and the alerts of a real queue."""
 import json
 import os
 import pathlib
@@ -10,6 +10,7 @@ import urllib.parse
 import urllib.request
 from typing import Any
 
+import queues
 from nodes import Cluster, free_port
 from wait import wait_for
 
@@ -18,11 +19,18 @@ DASHBOARD = json.loads(RULES.with_name("dashboard.json").read_text())
 GROUP = ',consumergroup="g"'
 STUCK = {f'kafka_consumergroup_lag{GROUP},topic="t"': "5x99", f"kafka_consumergroup_members{GROUP}": "1x99"}
 OFFSETS = f'kafka_consumergroup_current_offset_sum{GROUP},topic="t"'
+SHARE = 'klamm_share_%s,group="g",topic="t",partition="0"'
+ONLY_AT_LIMIT = {"klamm_share_blocked_offset"}
 REMOTE = 'kafka_server_brokertopicmetrics_remote%s_total'
 
 
 def of(metric: str, well: str, ill: str, others: dict[str, str] | None = None) -> tuple[dict[str, str], dict[str, str]]:
     return {metric: well, **(others or {})}, {metric: ill, **(others or {})}
+
+
+def with_new_leader(metric: str, total: int) -> dict[str, str]:
+    """A total of 7 that another broker continues. The label `pod` tells the brokers apart."""
+    return {f'{metric},pod="old"': "7x85 stale", f'{metric},pod="new"': f"_x86 {total}x12"}
 
 
 # For each alert, series with a value for each minute: those for which it is silent after 90 minutes, and those for which it fires.
@@ -44,6 +52,14 @@ CASES = {
     "KlammOutOfRequestMemory": of("klamm_connections_closed_for_memory_total", "0 1x98", "0x85 1x9"),
     "KlammFileDescriptors": of("process_open_fds", "50x99", "80x99", {"process_max_fds": "100x99"}),
     "KlammGroupNotConsuming": of(OFFSETS, "0+1x99", "0+1x40 41x59", STUCK),
+    "KlammJobsWaiting": of(SHARE % "oldest_due_age_seconds", "0x72 0+60x26", "0x60 0+60x38"),
+    "KlammQueueAtLimit": of(SHARE % "blocked_offset", "_x87 0x9", "_x80 0x19"),
+    "KlammDeadLettersPending": of(SHARE % "dead_letters_pending", "0x83 1x15", "0x70 1x28"),
+    "KlammJobsDead": (with_new_leader(SHARE % "records_dead_total", 7), with_new_leader(SHARE % "records_dead_total", 8)),
+    # A reset of the group may lower the total.
+    "KlammJobsExpired": of(SHARE % "records_expired_total", "7x85 3x13", "7x85 8x13"),
+    "KlammJobsHeld": of(SHARE % "records_held", "0x87 1x11", "0x80 1x18"),
+    "KlammSchedulesTooLate": of(SHARE % "late_schedules_total", "0 1x98", "0x85 1x9"),
     "KlammRemoteCopyFailing": of(REMOTE % "copyerrors", "0x78 3x20", "0x70 1+1x28"),
     "KlammRemoteCopyBehind": of('klamm_remote_copy_due_bytes', "100x99", "0+10x99", {REMOTE % "copybytes": "0+10x99"}),
     "KlammRemoteReadsFailing": of(REMOTE % "fetcherrors", "0x83 3x15", "0x75 1+1x23"),
@@ -81,7 +97,7 @@ def test_nodes(home: pathlib.Path) -> None:
 
     (store := home / "store").mkdir()
     with Cluster(home, ports, ports, settings=["klamm.log.dir.reserve.bytes=0", "offsets.topic.num.partitions=3", f"klamm.remote.storage.url={store}",
-                                               "klamm.remote.backup.interval.ms=1000"],
+                                               "klamm.remote.backup.interval.ms=1000", "share.coordinator.state.topic.num.partitions=3"],
                  own={node: [f"klamm.http.listener=127.0.0.1:{port}"] for node, port in ports.items()}) as cluster:
         for words in ("topic create t --replication-factor 3 -b", "record produce t x -b", "config set topic t flush.messages=1 -b", "record produce t y -b",
                       # The backup begins with the first tiered topic.
@@ -91,14 +107,17 @@ def test_nodes(home: pathlib.Path) -> None:
         line = ["prometheus", f"--config.file={file}", f"--storage.tsdb.path={home}/series", f"--web.listen-address=127.0.0.1:{own}"]
         with subprocess.Popen(line, stderr=subprocess.DEVNULL) as prometheus:
             try:
+                wait_for("all nodes are scraped", lambda: len(query("up == 1")) == len(ports), 30, OSError)
+                queues.test_scaling(cluster.bootstrap, query)
                 panels = [target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]]
-                for metric in set(re.findall(r"(\w+)\{job=", RULES.read_text() + " ".join(panels) + json.dumps(DASHBOARD["templating"]))):
+                for metric in set(re.findall(r"(\w+)\{job=", RULES.read_text() + " ".join(panels) + json.dumps(DASHBOARD["templating"]))) - ONLY_AT_LIMIT:
                     wait_for(f"{metric} exists", lambda: query(metric), 30, OSError)  # noqa: B023
                 for panel in panels:
                     filled = panel.replace("$job", "klamm").replace("$instance", ".*").replace("$__rate_interval", "10s").removesuffix(" > 0")
                     wait_for(f"{panel} has data", lambda: query(filled), 30)  # noqa: B023
                 # Other programs may be filling the disk.
                 wait_for("no alert is pending", lambda: not query('ALERTS{alertname!="KlammLogDirectoryFillingUp"}'))
+                queues.test_alerts(cluster.bootstrap, query)
             finally:
                 prometheus.kill()
 

@@ -162,6 +162,73 @@ groups:
           description: >-
             Records wait, so the consumers hang, fail at one record, or keep rebalancing. `klamm group describe` shows the
             members and the lag of each partition; continue with their logs.
+      - alert: KlammJobsWaiting
+        expr: max by (job, group, topic) (klamm_share_oldest_due_age_seconds{job=~".*klamm.*"}) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job in {{ $labels.topic }} has waited {{ $value | humanizeDuration }} for a worker of {{ $labels.group }}"
+          description: >-
+            The workers are down, hang, or are too few. `klamm group describe` shows the members and the jobs of each
+            partition. If the group is no longer used, delete it.
+      - alert: KlammQueueAtLimit
+        expr: count by (job, group, topic, limit) (klamm_share_blocked_offset{job=~".*klamm.*"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has reached the limit {{ $labels.limit }} in {{ $labels.topic }}"
+          description: >-
+            Later jobs are not delivered until earlier ones finish, even if they are due. `klamm doctor` names the setting
+            to raise and the oldest unfinished job. You can also run or cancel scheduled jobs.
+      - alert: KlammDeadLettersPending
+        expr: sum by (job, group, topic) (klamm_share_dead_letters_pending{job=~".*klamm.*"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Dead letters of group {{ $labels.group }} cannot be written"
+          description: >-
+            The dead-letter topic is missing, unavailable or does not allow dead letters; `klamm doctor` and the leader's
+            log say which. Repair it before the retention of {{ $labels.topic }} removes the jobs.
+      - alert: KlammJobsDead
+        # The total moves with the leader of the partition, so increase() would miss what happens at a change of the leader.
+        expr: >-
+          sum by (job, group, topic) (
+          max by (job, group, topic, partition) (klamm_share_records_dead_total{job=~".*klamm.*"})
+          - min by (job, group, topic, partition) (min_over_time(klamm_share_records_dead_total{job=~".*klamm.*"}[15m]))) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Jobs of group {{ $labels.group }} in {{ $labels.topic }} have failed for good"
+          description: >-
+            They were rejected, have reached the delivery limit, or have a time that is not kept. Remove the cause, and
+            send them back with `klamm group redrive`. A group without a dead-letter topic has dropped them.
+      - alert: KlammJobsExpired
+        expr: >-
+          sum by (job, group, topic) (
+          max by (job, group, topic, partition) (klamm_share_records_expired_total{job=~".*klamm.*"})
+          - min by (job, group, topic, partition) (min_over_time(klamm_share_records_expired_total{job=~".*klamm.*"}[15m]))) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Jobs in {{ $labels.topic }} were deleted before group {{ $labels.group }} finished them"
+          description: >-
+            Retention, compaction or an administrator has removed them, so they must be sent again. Raise retention.ms
+            and retention.bytes of the topic, or add workers.
+      - alert: KlammJobsHeld
+        expr: sum by (job, group, topic) (klamm_share_records_held{job=~".*klamm.*"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} holds jobs in {{ $labels.topic }} whose time is invalid"
+          description: >-
+            The header klamm.deliver.at must have milliseconds since 1970; correct the producer. The jobs wait until you
+            run or cancel them. With a dead-letter topic, such jobs become dead letters instead.
+      - alert: KlammSchedulesTooLate
+        expr: sum by (job, group, topic) (increase(klamm_share_late_schedules_total{job=~".*klamm.*"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Jobs in {{ $labels.topic }} are scheduled later than group {{ $labels.group }} can keep them"
+          description: >-
+            Their time is beyond the topic's retention or the group's klamm.share.delay.max.ms. Raise that setting, or
+            correct the producer. With a dead-letter topic they are dead letters; otherwise retention may remove them.
       - alert: KlammRemoteCopyFailing
         expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{job=~".*klamm.*", topic=""}[10m]) > 0
         for: 15m
