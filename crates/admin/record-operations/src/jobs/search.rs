@@ -1,9 +1,9 @@
 //! Finds the unfinished jobs that meet some conditions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use klamm_client_core::Cluster;
+use klamm_client_core::{Cluster, TopicPartition};
 use klamm_operations::brokers::ask::Missing;
 use klamm_operations::groups::jobs::list::{Job, JobPages};
 use klamm_operations::groups::jobs::{JobId, JobState, Queue};
@@ -77,6 +77,14 @@ pub(super) struct Found {
     pub missing: Vec<Missing>,
 }
 
+/// The records of a partition that were compared with the key and the filter.
+#[derive(Default)]
+struct Tested {
+    /// The start and the end of each range of offsets.
+    ranges: BTreeMap<i64, i64>,
+    matches: BTreeSet<i64>,
+}
+
 pub(super) struct Search<'a> {
     cluster: &'a Cluster,
     selection: &'a JobSelection,
@@ -84,6 +92,7 @@ pub(super) struct Search<'a> {
     pub queue: Queue,
     pub chooser: Chooser,
     lookup: Lookup,
+    tested: BTreeMap<TopicPartition, Tested>,
     began: Instant,
 }
 
@@ -99,7 +108,16 @@ impl<'a> Search<'a> {
         let queue = Queue::open(cluster, &selection.group).await?;
         let chooser = Chooser::new(&selection.choice, &queue, reading.schemas.clone())?;
         let lookup = Lookup::new(cluster);
-        Ok(Search { cluster, selection, reading, queue, chooser, lookup, began: Instant::now() })
+        Ok(Search {
+            cluster,
+            selection,
+            reading,
+            queue,
+            chooser,
+            lookup,
+            tested: BTreeMap::new(),
+            began: Instant::now(),
+        })
     }
 
     /// The earliest `limit` jobs that are in one of the states and meet the conditions.
@@ -135,14 +153,30 @@ impl<'a> Search<'a> {
         let mut matching = BTreeSet::new();
         for id in ids {
             self.reading.check_time(self.began)?;
-            if let Some(record) = self.lookup.record(&id.topic_partition(), id.offset).await?
-                && self.chooser.matcher.matches(&record).await
-            {
+            if self.matches(&id).await? {
                 matching.insert(id);
             }
         }
         self.chooser.check_decoded()?;
         Ok(matching)
+    }
+
+    /// The jobs of a page are scattered over the log. All records of a response are tested at once, so that later pages
+    /// do not read the log again.
+    async fn matches(&mut self, job: &JobId) -> Result<bool> {
+        let id = job.topic_partition();
+        let tested = self.tested.entry(id.clone()).or_default();
+        let is_tested =
+            tested.ranges.range(..=job.offset).next_back().is_some_and(|(_, end)| job.offset < *end);
+        if !is_tested && let Some((offsets, records)) = self.lookup.around(&id, job.offset).await? {
+            for record in records {
+                if self.chooser.matcher.matches(record).await {
+                    tested.matches.insert(record.offset);
+                }
+            }
+            tested.ranges.insert(offsets.start, offsets.end);
+        }
+        Ok(tested.matches.contains(&job.offset))
     }
 
     /// The previews of the records, in the order of `ids`. A topic that cannot be read is added to `missing`.

@@ -1,7 +1,8 @@
 //! Reads the records at scattered offsets, also those of open and aborted transactions.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use klamm_client_core::consumer::ConsumedRecord;
@@ -40,6 +41,20 @@ impl Lookup {
     /// # Errors
     /// The topic does not exist, the user may not read it, or the leader does not return the record.
     pub async fn record(&mut self, id: &TopicPartition, offset: i64) -> Result<Option<ConsumedRecord>> {
+        let Some((_, records)) = self.around(id, offset).await? else { return Ok(None) };
+        let place = records.binary_search_by_key(&offset, |record| record.offset);
+        Ok(place.ok().map(|place| records[place].clone()))
+    }
+
+    /// Some offsets that include this one, and all their records. `None` if the offset is outside the log.
+    ///
+    /// # Errors
+    /// Those of [`Lookup::record`].
+    pub async fn around(
+        &mut self,
+        id: &TopicPartition,
+        offset: i64,
+    ) -> Result<Option<(Range<i64>, &VecDeque<ConsumedRecord>)>> {
         if !self.kept.get(id).is_some_and(|kept| kept.offsets.contains(&offset)) {
             let fetched = self.fetch(id, offset).await;
             let failure = |fault: Fault| fault.context(format!("cannot read offset {offset} of {id}"));
@@ -49,9 +64,8 @@ impl Lookup {
             }
             self.kept.insert(id.clone(), fetched);
         }
-        let records = &self.kept[id].matches;
-        let place = records.binary_search_by_key(&offset, |record| record.offset);
-        Ok(place.ok().map(|place| records[place].clone()))
+        let kept = &self.kept[id];
+        Ok(Some((kept.offsets.clone(), &kept.matches)))
     }
 
     /// The records from the batch with the offset on; `None` if the offset is outside the log.

@@ -45,8 +45,8 @@ pub fn examine(name: &str, id: &str, partition: &TopicPartition, counts: &ShareR
         (
             *invalid_headers > held,
             format!("{id} has found an invalid klamm.deliver.at in {}", jobs(*invalid_headers)),
-            "The header's value must be the milliseconds since 1970, in decimal digits. Such a job is held, or becomes a dead letter, \
-             which `klamm group redrive GROUP --now` sends back.",
+            "The header's value must be the milliseconds since 1970, in decimal digits. Such a job is held, or becomes a \
+             dead letter that `klamm group redrive GROUP --now` sends back.",
         ),
         (
             late_schedules > 0,
