@@ -1,21 +1,19 @@
 //! Gives jobs to a worker, and waits for some if there are none.
 //!
 //! A request first tries to lock jobs. Without any, it joins the line of its queue. Only the first of the line watches
-//! the leaders and tries again, so a new job wakes one request and not all.
+//! the leaders, so a new job wakes few requests and not all.
 
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_http::{DepartureWatch, Response, Status};
+use klamm_http::{Response, Status};
 use klamm_wire::share::jobs::LOCK_MAX_MS;
-use tokio::sync::{MutexGuard, SemaphorePermit};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::acquire::{Round, Wish, departed};
 use super::job::Format;
 use super::{LOCK_MIN_MS, explained, group_of, subscription, topic_of, waiting};
 use crate::call::{Call, JSON};
-use crate::callers::Watches;
 use crate::fault::{Fault, Kind, Result};
 
 pub const FIELDS: &[&str] = &["max_jobs", "wait_ms", "lock_ms", "format"];
@@ -28,14 +26,6 @@ const FAILURE_INTERVAL: Duration = Duration::from_millis(200);
 /// Pause after other workers have got the jobs that a leader has announced.
 const LOST_RACE_PAUSE: Duration = Duration::from_millis(5);
 const NO_JOBS: Bytes = Bytes::from_static(b"{\"jobs\":[]}\n");
-
-/// The place of a request in the line of its queue.
-#[derive(Default)]
-struct Place<'a> {
-    permit: Option<SemaphorePermit<'a>>,
-    /// Set while the request is the first.
-    watches: Option<MutexGuard<'a, Watches>>,
-}
 
 pub async fn receive(call: &Call<'_>) -> Result<Response> {
     let group = group_of(call)?;
@@ -54,7 +44,7 @@ async fn jobs(wish: &Wish<'_>, wait: Duration) -> Result<Bytes> {
     let mut departure = wish.call.request.departure.watch();
     let deadline = Instant::now() + wait;
     let last_attempt = Instant::now() + wait.max(PATIENCE);
-    let mut place = Place::default();
+    let mut permit = None;
     loop {
         wait_for_quota(wish.call, last_attempt).await?;
         if wish.queue.needs_subscription.get() {
@@ -70,8 +60,18 @@ async fn jobs(wish: &Wish<'_>, wait: Duration) -> Result<Bytes> {
             Round::Failed(_) => true,
         };
         let end = if has_failed { last_attempt } else { deadline };
-        if !place.wait(wish, has_failed, end, &mut departure).await? && !has_failed {
-            return Ok(NO_JOBS);
+        let has_waited = permit.is_some();
+        if !has_waited {
+            permit =
+                Some(wish.call.context.waiters.try_acquire().map_err(|_| waiting::too_many("requests"))?);
+        }
+        tokio::select! {
+            waited = wait_in_line(wish, has_failed, has_waited) => waited?,
+            () = departure.left() => return Err(departed()),
+            // After a failure, the last attempt decides between jobs, no jobs and an error.
+            () = sleep_until(end) => if !has_failed {
+                return Ok(NO_JOBS);
+            },
         }
     }
 }
@@ -90,38 +90,16 @@ async fn wait_for_quota(call: &Call<'_>, last_attempt: Instant) -> Result<()> {
     Ok(())
 }
 
-impl<'a> Place<'a> {
-    /// Returns true when another attempt is worthwhile, and false at `end`.
-    async fn wait(
-        &mut self,
-        wish: &Wish<'a>,
-        has_failed: bool,
-        end: Instant,
-        departure: &mut DepartureWatch,
-    ) -> Result<bool> {
-        if self.permit.is_none() {
-            self.permit =
-                Some(wish.call.context.waiters.try_acquire().map_err(|_| waiting::too_many("requests"))?);
-        }
-        tokio::select! {
-            watched = self.watch(wish, has_failed) => watched.map(|()| true),
-            () = sleep_until(end) => Ok(false),
-            () = departure.left() => Err(departed()),
-        }
+/// Returns when the request is the first of its line, and another attempt is worthwhile. The next request then watches
+/// during that attempt, so that a burst of jobs reaches many workers at the same time.
+async fn wait_in_line(wish: &Wish<'_>, has_failed: bool, has_waited: bool) -> Result<()> {
+    if has_waited {
+        sleep(LOST_RACE_PAUSE).await;
     }
-
-    async fn watch(&mut self, wish: &Wish<'a>, has_failed: bool) -> Result<()> {
-        let watches = match self.watches.take() {
-            Some(watches) => {
-                sleep(LOST_RACE_PAUSE).await;
-                watches
-            }
-            None => wish.queue.watches.lock().await,
-        };
-        let worthwhile = waiting::until_worthwhile(wish.call, wish.group, self.watches.insert(watches));
-        match has_failed {
-            true => timeout(FAILURE_INTERVAL, worthwhile).await.unwrap_or(Ok(())),
-            false => worthwhile.await,
-        }
+    let mut watches = wish.queue.watches.lock().await;
+    let worthwhile = waiting::until_worthwhile(wish.call, wish.group, &mut watches);
+    match has_failed {
+        true => timeout(FAILURE_INTERVAL, worthwhile).await.unwrap_or(Ok(())),
+        false => worthwhile.await,
     }
 }
