@@ -160,6 +160,7 @@ klamm.frame.max.ms: {kind: LONG, min: 1}
 klamm.frame.min.bytes.per.second: {kind: INT, min: 1}
 klamm.group.consumer.rebalance.heartbeat.interval.ms: {kind: INT, min: 1}
 klamm.group.memory.max.bytes: {kind: LONG, min: 1048576}
+klamm.group.share.assignment: {kind: STRING, oneOf: ["all", "divided"]}
 klamm.group.share.rebalance.heartbeat.interval.ms: {kind: INT, min: 1}
 klamm.group.streams.max.description.bytes: {kind: INT, min: 0}
 klamm.group.streams.max.tasks: {kind: INT, min: 1}
@@ -203,6 +204,12 @@ klamm.remote.storage.endpoint: {kind: STRING}
 klamm.remote.storage.read.only: {kind: BOOLEAN}
 klamm.remote.storage.region: {kind: STRING}
 klamm.remote.storage.url: {kind: STRING}
+klamm.rest.allow.anonymous: {kind: BOOLEAN}
+klamm.rest.listeners: {kind: LIST}
+klamm.rest.max.connections: {kind: INT, min: 16}
+klamm.rest.memory.max.bytes: {kind: LONG, min: 8388608}
+klamm.rest.request.max.bytes: {kind: INT, min: 1024}
+klamm.rest.sasl.listener: {kind: STRING}
 klamm.schema.registry.acls.enable: {kind: BOOLEAN}
 klamm.schema.registry.allow.anonymous: {kind: BOOLEAN}
 klamm.schema.registry.compatibility.level: {kind: STRING}
