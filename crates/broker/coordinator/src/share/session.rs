@@ -144,11 +144,8 @@ impl ShareSessions {
         was_new_or_failed || has_error
     }
 
-    /// Removes a session, and returns its partitions.
-    pub fn close(&mut self, key: &SessionKey) -> Vec<TopicIdPartition> {
-        let partitions = self.by_key.remove(key).map(|session| session.partitions).unwrap_or_default();
-        self.partitions -= partitions.len();
-        partitions.into_keys().collect()
+    pub fn close(&mut self, key: &SessionKey) {
+        self.partitions -= self.by_key.remove(key).map_or(0, |session| session.partitions.len());
     }
 
     /// The sessions that a connection has opened, with their ids.
@@ -162,11 +159,6 @@ impl ShareSessions {
         if let Some(session) = self.by_key.get_mut(key) {
             session.connection = connection;
         }
-    }
-
-    /// The partitions of a session.
-    pub fn partitions(&self, key: &SessionKey) -> Vec<TopicIdPartition> {
-        self.by_key.get(key).map(|session| session.partitions.keys().copied().collect()).unwrap_or_default()
     }
 
     /// Whether any member of the group has a session.

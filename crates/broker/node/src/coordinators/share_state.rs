@@ -59,11 +59,12 @@ impl ShareCoordinators {
         hosted.ask(&context.0, |shard, id, limits, now| shard.decide(id, key, request, limits, now))
     }
 
-    /// The share partitions of the loaded shards that have a start offset, each with its state epoch and its origin.
-    pub fn started(&self) -> Vec<(SharePartitionKey, (i32, i64))> {
+    /// The share partitions of the loaded shards that their leaders should load, each with its state epoch and its origin.
+    pub fn started(&self, now_ms: i64) -> Vec<(SharePartitionKey, (i32, i64))> {
         let mut all = Vec::new();
         for hosted in self.runtime.all() {
-            let _ = hosted.read(|shard| all.extend(shard.started().map(|(key, state)| (key.clone(), state))));
+            let _ = hosted
+                .read(|shard| all.extend(shard.started(now_ms).map(|(key, state)| (key.clone(), state))));
         }
         all
     }

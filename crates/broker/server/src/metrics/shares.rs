@@ -9,7 +9,7 @@ use super::text::{Family, Text};
 /// Name, help and value of a metric of each share partition.
 type OfPartition = (&'static str, &'static str, fn(&ShareMetrics) -> i64);
 
-const GAUGES: [OfPartition; 6] = [
+const GAUGES: [OfPartition; 7] = [
     ("klamm_share_records_waiting", "Unfinished records that are neither locked nor dead.", |it| {
         it.counts.waiting
     }),
@@ -22,6 +22,11 @@ const GAUGES: [OfPartition; 6] = [
     ("klamm_share_records_held", "Records without a valid time, which wait for an operator.", |it| {
         it.counts.held
     }),
+    (
+        "klamm_share_records_unread",
+        "Waiting offsets that the leader has yet to read, and that may be due.",
+        |it| it.counts.unread,
+    ),
     ("klamm_share_records_locked", "Records that members of the share group have acquired.", |it| {
         it.counts.locked
     }),

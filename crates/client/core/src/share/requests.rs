@@ -101,9 +101,14 @@ impl ShareConsumer {
     }
 
     fn end_disconnected_sessions(&mut self) {
-        let is_lost = |session: &Session| session.pending.is_none() && session.is_disconnected();
         loop {
-            let Some((&node, _)) = self.sessions.iter().find(|(_, session)| is_lost(session)) else { return };
+            let is_lost = |(node, session): &(&i32, &Session)| {
+                let has_locks = self.held.has_locks_at(**node) || !session.unsent.is_empty();
+                session.pending.is_none()
+                    && session.is_disconnected()
+                    && !(session.has_long_locks && has_locks)
+            };
+            let Some((&node, _)) = self.sessions.iter().find(is_lost) else { return };
             self.end_session(node, &session_ended());
             self.refresh_after(Duration::ZERO);
         }

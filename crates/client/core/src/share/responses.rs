@@ -18,6 +18,8 @@ use crate::{ClientFault, Connection};
 
 /// The longest lock that Kafka allows, for responses that name no duration.
 const LOCK_DURATION_MAX: Duration = Duration::from_secs(3600);
+/// Kafka's default of `group.share.max.record.lock.duration.ms`.
+const USUAL_LOCK_MAX_MS: i32 = 60_000;
 
 impl ShareConsumer {
     pub(super) fn take_event(&mut self, event: Event) {
@@ -80,6 +82,7 @@ impl ShareConsumer {
         let is_progress = match result {
             Ok((connection, response)) => {
                 session.answered(connection);
+                session.has_long_locks = response.lock_duration_ms > USUAL_LOCK_MAX_MS;
                 self.take_response(node, &mut pending, response)
             }
             Err(fault) => {

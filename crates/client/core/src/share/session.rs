@@ -8,7 +8,7 @@
 //! | fault of a whole request; connection closed | 0 | released |
 //!
 //! A session has one request at a time, on a connection of its own: the node ends the session when that is
-//! closed.
+//! closed. Klamm keeps a session whose group has long locks, so such a session continues on a new connection.
 
 use std::collections::BTreeMap;
 
@@ -49,6 +49,8 @@ pub struct Session {
     pub failures: u32,
     /// The end of the pause after a failed fetch.
     pub not_before: Option<Instant>,
+    /// Whether the locks last so long that the connection may be closed as idle meanwhile.
+    pub has_long_locks: bool,
     epoch: i32,
     /// `None` until the first response.
     connection: Option<Connection>,
@@ -107,7 +109,7 @@ impl Session {
             }
             Purpose::Acknowledge | Purpose::Close => builder.acknowledge(),
         };
-        let open = self.connection.clone();
+        let open = self.connection.clone().filter(Connection::is_open);
         let cluster = sender.cluster.clone();
         let events = sender.events.clone();
         let _task = Task::spawn(async move {

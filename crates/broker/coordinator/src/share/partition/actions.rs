@@ -31,9 +31,13 @@ impl SharePartition {
     /// confirmed when [`SharePartition::last_write`] is committed.
     pub fn act(&mut self, actions: &[JobAction], log_end: i64, now: Now) -> Vec<i8> {
         let of_waiting = |action: &&JobAction| matches!(action.kind, action::CANCEL | action::RUN_NOW);
-        if actions.iter().any(|action| action.kind == action::CANCEL) {
+        let is_waiting =
+            |offset| (self.start..log_end).contains(&offset) && self.available(offset, offset).count() > 0;
+        if actions.iter().any(|action| action.kind == action::CANCEL && is_waiting(action.offset)) {
             self.allow_leases();
         }
+        // A job that is to run now goes before the backlog.
+        let front_ms = self.oldest_due_ms(now.wall_ms).map_or(now.wall_ms, |due_ms| due_ms - 1);
         // All waiting jobs leave the index together, because that visits all its records.
         let offsets = actions.iter().filter(of_waiting).map(|action| action.offset);
         let mut withdrawn: BTreeSet<i64> = offsets.filter(|offset| self.is_in_index(*offset)).collect();
@@ -46,7 +50,7 @@ impl SharePartition {
         let mut outcomes = Vec::new();
         for action in actions {
             outcomes.push(if of_waiting(&action) && withdrawn.remove(&action.offset) {
-                self.change_waiting(action, now)
+                self.change_waiting(action, front_ms)
             } else {
                 self.change_other(action, log_end, now)
             });
@@ -65,15 +69,15 @@ impl SharePartition {
         skipped.is_some_and(|(first, _)| first <= offset)
     }
 
-    /// Cancels a job that has left the index, or makes it due.
-    fn change_waiting(&mut self, action: &JobAction, now: Now) -> i8 {
+    /// Cancels a job that has left the index, or makes it due from `from_ms` on.
+    fn change_waiting(&mut self, action: &JobAction, from_ms: i64) -> i8 {
         let flight = Flight::unlocked(action.offset, action.offset, self.deliveries(action.offset));
         if action.kind == action::CANCEL {
             self.end_flight(flight, ARCHIVED, Outcome::Finished);
         } else {
             self.advanced.insert(action.offset);
             self.writes.add_advanced(action.offset);
-            self.end_flight(flight, AVAILABLE, Outcome::Available { from_ms: now.wall_ms });
+            self.end_flight(flight, AVAILABLE, Outcome::Available { from_ms });
         }
         outcome::DONE
     }

@@ -19,6 +19,8 @@ pub enum Limit {
     /// The share coordinator is Kafka's.
     Ranges,
     StateMemory,
+    /// The leader cannot read ahead, because a batch is damaged or remote storage fails.
+    Unreadable,
 }
 
 impl Limit {
@@ -29,6 +31,7 @@ impl Limit {
             Limit::Memory => "klamm.share.index.memory.max.bytes",
             Limit::Ranges => "stored ranges",
             Limit::StateMemory => "klamm.share.state.memory.max.bytes",
+            Limit::Unreadable => "unreadable records",
         }
     }
 }
@@ -44,11 +47,15 @@ pub struct Flawed {
 
 impl Flawed {
     pub(super) fn add(&mut self, flaw: Flaw, offset: i64, records: i64) {
+        // A new index reads the same records again.
+        if self.latest.is_some_and(|(latest, _)| offset <= latest) {
+            return;
+        }
         match flaw {
             Flaw::InvalidHeader => self.invalid_headers += records,
             Flaw::AfterMaximum | Flaw::AfterRetention => self.late_schedules += records,
         }
-        self.latest = Some((offset, flaw));
+        self.latest = Some((offset + records - 1, flaw));
     }
 }
 
@@ -98,6 +105,7 @@ impl SharePartition {
             dead: self.totals.dead,
             expired: self.totals.expired,
             flawed: self.flawed,
+            due_since_ms: self.oldest_due_ms(now_ms),
             ..Counts::default()
         };
         let unfinished = log_end.max(self.end) - self.start - self.stored.finished_offsets();
@@ -111,11 +119,16 @@ impl SharePartition {
             counts.due += tally.due;
             counts.held += tally.held;
             counts.scheduled += tally.all - tally.due - tally.held;
-            let since_ms =
-                runs.iter_from(FIRST_KEY).next().map(|run| run.due_ms()).filter(|due| *due <= now_ms);
-            counts.due_since_ms = [counts.due_since_ms, since_ms].into_iter().flatten().min();
         }
         counts
+    }
+
+    /// Since when the oldest due record of the index has been due.
+    pub(super) fn oldest_due_ms(&self, now_ms: i64) -> Option<i64> {
+        let index = self.index.as_ref()?;
+        let firsts =
+            [&index.new, &index.retries].into_iter().filter_map(|runs| runs.iter_from(FIRST_KEY).next());
+        firsts.map(|run| run.due_ms()).min().filter(|due_ms| *due_ms <= now_ms)
     }
 
     /// The limit that keeps records of a log that ends at `log_end` back. A small index may grow even without free

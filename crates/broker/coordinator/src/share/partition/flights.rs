@@ -36,6 +36,8 @@ pub struct Lock {
     pub member_id: Arc<str>,
     pub until: Mono,
     pub tie: Tie,
+    /// The tie that the lock gets back if it is undone, because it has replaced an orphaned one.
+    pub earlier_tie: Option<Tie>,
     /// When the lock is stored at the latest; `Mono::NEVER` if it is in a write already.
     pub stored_at: Mono,
 }

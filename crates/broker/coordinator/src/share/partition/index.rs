@@ -134,6 +134,19 @@ impl Index {
         }
     }
 
+    /// Forgets the offsets below `begin`, which have this number of unfinished records. This visits the whole index.
+    pub fn remove_below(&mut self, begin: i64, records: i64) {
+        self.withdraw(&[(0, begin - 1)]);
+        self.begin = begin;
+        self.records -= records;
+        self.finish(0, begin - 1);
+        self.skipped_offsets -= self.skipped_below(begin);
+        self.skipped = self.skipped.split_off(&begin);
+        if let Some(mut lowest) = self.skipped.first_entry() {
+            *lowest.get_mut() = begin.max(*lowest.get());
+        }
+    }
+
     /// Adds records that were read ahead and are available.
     pub fn add(&mut self, records: Scanned, attempt: Attempt) {
         self.records += records.last - records.first + 1;

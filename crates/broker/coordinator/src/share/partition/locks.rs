@@ -103,18 +103,26 @@ impl SharePartition {
                 let count = if counts { flight.count } else { flight.count - 1 };
                 let range = Acquired { first: flight.first, last: flight.last, count };
                 records_left -= range.size();
-                acquired.push(self.lock(range, demand, Tie::Session, flight.due_ms, now.mono));
+                let earlier_tie = flight.lock().map(|lock| lock.tie);
+                acquired.push(self.lock(range, demand, earlier_tie, flight.due_ms, now.mono));
             }
         }
         joined(acquired)
     }
 
     /// Makes acquired records available again because their response was not sent. Their delivery count stays
-    /// what it was before.
+    /// what it was before. An orphaned lock stays, because its member may still be at work.
     pub fn undo(&mut self, member_id: &str, acquired: &[Acquired]) {
         for range in acquired {
-            for flight in self.flights.take_acquired(member_id, range.first, range.last) {
-                self.unlock(flight);
+            for mut flight in self.flights.take_acquired(member_id, range.first, range.last) {
+                let Status::Acquired(lock) = &mut flight.status else { continue };
+                let Some(tie) = lock.earlier_tie.take() else {
+                    self.unlock(flight);
+                    continue;
+                };
+                lock.tie = tie;
+                flight.count -= i16::from(tie == Tie::LostSession);
+                self.flights.insert(flight);
             }
         }
     }
@@ -122,7 +130,10 @@ impl SharePartition {
     /// Ends a lock as if its records had not been delivered.
     pub(super) fn unlock(&mut self, flight: Flight) {
         let Flight { first, last, due_ms, .. } = flight;
-        if flight.lock().is_some_and(|lock| lock.stored_at == Mono::NEVER) {
+        let may_be_stored = |lock: &Lock| {
+            lock.stored_at == Mono::NEVER || lock.earlier_tie.is_some() || lock.tie.is_orphaned()
+        };
+        if flight.lock().is_some_and(may_be_stored) {
             self.store_hold(Hold { first, last, until_ms: due_ms, lock: None });
         }
         let deliveries = self.stored.at(first).map_or(0, |range| range.count);
@@ -138,7 +149,8 @@ impl SharePartition {
             };
             let left_ms = hold.until_ms.saturating_sub(now.wall_ms).clamp(0, LOCK_MAX_MS.into());
             let tie = if is_lease { Tie::Lease } else { Tie::LostLeader };
-            let lock = Lock { member_id, until: now.mono.plus_ms(left_ms), tie, stored_at: Mono::NEVER };
+            let until = now.mono.plus_ms(left_ms);
+            let lock = Lock { member_id, until, tie, earlier_tie: None, stored_at: Mono::NEVER };
             // A stored count that is as high shows that the delivery has ended.
             let open =
                 self.available(hold.first.max(self.start), hold.last).filter(|range| range.count < count);

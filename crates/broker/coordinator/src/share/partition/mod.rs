@@ -244,6 +244,7 @@ impl SharePartition {
         self.start = self.first_not(self.start, StateRange::is_finished);
         assert!(self.start >= old, "invariant 47: the start offset went from {old} back to {}", self.start);
         self.stored.prune(self.start);
+        self.scanning.prune(self.first_in_log());
         while self.advanced.first().is_some_and(|offset| *offset < self.start) {
             self.advanced.pop_first();
         }
@@ -320,7 +321,14 @@ impl SharePartition {
     }
 
     /// Locks available offsets; `range.count` is the number of their past deliveries.
-    fn lock(&mut self, range: Acquired, demand: &Demand, tie: Tie, due_ms: i64, now: Mono) -> Acquired {
+    fn lock(
+        &mut self,
+        range: Acquired,
+        demand: &Demand,
+        earlier_tie: Option<Tie>,
+        due_ms: i64,
+        now: Mono,
+    ) -> Acquired {
         let first = range.first;
         let last = range.last;
         let piece = self.piece(first, last);
@@ -335,7 +343,14 @@ impl SharePartition {
         if !self.has_index() && self.room != Room::OneRecord {
             self.locks_stored_at = self.locks_stored_at.min(stored_at);
         }
-        let status = Status::Acquired(Lock { member_id: demand.member_id.clone(), until, tie, stored_at });
+        let tie = if demand.lease_ms.is_some() { Tie::Lease } else { Tie::Session };
+        let status = Status::Acquired(Lock {
+            member_id: demand.member_id.clone(),
+            until,
+            tie,
+            earlier_tie,
+            stored_at,
+        });
         self.flights.insert(Flight { first, last, count, due_ms, status });
         self.end = self.end.max(last + 1);
         Acquired { first, last, count }

@@ -6,7 +6,6 @@
 
 use klamm_base::Now;
 
-use super::flights::Tie;
 use super::runs::{FIRST_KEY, Run, RunKey};
 use super::{Acquired, Demand, SharePartition, joined};
 use crate::share::extension::Room;
@@ -66,8 +65,7 @@ impl SharePartition {
             if let Some(index) = &mut self.index {
                 index.take(run, part.last);
             }
-            let tie = if demand.lease_ms.is_some() { Tie::Lease } else { Tie::Session };
-            acquired.push(self.lock(part, demand, tie, run.due_ms(), now.mono));
+            acquired.push(self.lock(part, demand, None, run.due_ms(), now.mono));
             taken += part_size;
         }
         joined(acquired)

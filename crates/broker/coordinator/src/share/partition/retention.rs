@@ -1,7 +1,7 @@
 //! Unfinished records that the log no longer has. They are counted, so that the operator can be told.
 
 use super::flights::{Flight, Outcome, Status};
-use super::{Acquired, SharePartition};
+use super::{Acquired, PieceKind, SharePartition};
 use crate::share::ranges::{ARCHIVING, StateRange};
 
 impl SharePartition {
@@ -14,6 +14,7 @@ impl SharePartition {
         }
         let waiting: i64 = self.available(from, log_start - 1).map(|range| range.size()).sum();
         let skipped = self.index.as_ref().map_or(0, |index| index.skipped_below(log_start));
+        let unfinished = self.unfinished_between(from, log_start - 1);
         let is_removed =
             |flight: &Flight| !matches!(flight.status, Status::Storing { outcome: Outcome::Dead(_), .. });
         let removed = self.flights.take(0, log_start - 1, &is_removed);
@@ -21,9 +22,12 @@ impl SharePartition {
         self.totals.expired += waiting - skipped + in_flight;
 
         self.log_start = log_start;
+        self.scanning.drop_pending_read();
         self.end = self.end.max(log_start);
-        if self.has_index() {
-            self.reset_index();
+        match &mut self.index {
+            Some(index) if log_start < index.end() => index.remove_below(log_start, unfinished - skipped),
+            Some(_) => self.reset_index(),
+            None => {}
         }
         let below = self.stored.iter().take_while(|range| range.first < log_start);
         let dead: Vec<StateRange> = below.filter(|range| range.state == ARCHIVING).copied().collect();
@@ -63,6 +67,19 @@ impl SharePartition {
             self.totals.expired += last - first + 1;
         }
         self.store(StateRange::archived(first, last));
+    }
+
+    /// Number of the offsets from `first` to `last` that are available, in flight or dead.
+    fn unfinished_between(&self, mut first: i64, last: i64) -> i64 {
+        let mut count = 0;
+        while first <= last {
+            let piece = self.piece(first, last);
+            if !matches!(piece.kind, PieceKind::Finished) {
+                count += piece.last - first + 1;
+            }
+            first = piece.last + 1;
+        }
+        count
     }
 
     /// The first offset that may be unfinished and is still in the log. Only dead records are before it.

@@ -74,6 +74,16 @@ struct Verification {
 }
 
 impl Scanning {
+    /// Lets the index ignore the result of a read that has begun.
+    pub fn drop_pending_read(&mut self) {
+        self.generation += 1;
+    }
+
+    /// Ends a verification of offsets that are all below `start`.
+    pub fn prune(&mut self, start: i64) {
+        self.verification.take_if(|verification| verification.end <= start);
+    }
+
     pub fn begin_again(&mut self) {
         *self = Scanning { generation: self.generation + 1, ..Scanning::default() };
     }

@@ -4,7 +4,6 @@
 
 use klamm_base::Mono;
 
-use super::flights::Tie;
 use super::{Acquired, Demand, SharePartition, push_joined};
 use crate::share::ranges::StateRange;
 
@@ -174,7 +173,7 @@ impl SharePartition {
     fn lock_new(&mut self, acquiring: &mut Acquiring<'_>, first: i64, last: i64) {
         let range = Acquired { first, last, count: 0 };
         acquiring.records_left -= range.size();
-        let locked = self.lock(range, acquiring.demand, Tie::Session, 0, acquiring.now);
+        let locked = self.lock(range, acquiring.demand, None, 0, acquiring.now);
         acquiring.acquired.push(locked);
     }
 
@@ -201,7 +200,7 @@ impl SharePartition {
             let part_size = range.size().min(records_max - taken);
             let part = Acquired { last: range.first + part_size - 1, ..range };
             taken += part_size;
-            push_joined(&mut acquired, self.lock(part, acquiring.demand, Tie::Session, 0, acquiring.now));
+            push_joined(&mut acquired, self.lock(part, acquiring.demand, None, 0, acquiring.now));
         }
         acquiring.records_left = if is_failing { 0 } else { acquiring.records_left - taken };
         acquiring.acquired.append(&mut acquired);

@@ -71,6 +71,13 @@ impl SharePartition {
         self.writes.request();
     }
 
+    /// Asks a full coordinator whether it has room again, which only the response to a write tells.
+    pub fn ask_for_room(&mut self) {
+        if self.room == Room::Full && self.free_ranges() <= 0 {
+            self.writes.request();
+        }
+    }
+
     /// Whether [`SharePartition::begin_write`] would return a write.
     pub fn needs_write(&self) -> bool {
         self.writes.next.is_some() && !self.writes.is_in_flight()

@@ -27,6 +27,10 @@ use super::SharePartitionKey;
 use crate::group::contract::response_to_append_error;
 use crate::shard::{CoordinatorResult, CoordinatorShard, DecisionLimits, Memory, RequestId};
 
+/// As in Kafka, the first fetch chooses the start offset. If none comes within this time, the leader does so anyway,
+/// because the backlog of a partition that no worker has reached must be known too.
+const FIRST_FETCH_MS: i64 = 10_000;
+
 /// What a decision of the share coordinator asks for.
 pub type ShareStateResult = CoordinatorResult<ShareStateShard>;
 
@@ -60,9 +64,11 @@ impl ShareStateShard {
         self.partitions.is_empty()
     }
 
-    /// The share partitions that have a start offset, each with its state epoch and its origin.
-    pub fn started(&self) -> impl Iterator<Item = (&SharePartitionKey, (i32, i64))> {
-        let started = self.partitions.iter().filter(|(_, stored)| stored.header.start_offset >= 0);
+    /// The share partitions that their leaders should load, each with its state epoch and its origin.
+    pub fn started(&self, now_ms: i64) -> impl Iterator<Item = (&SharePartitionKey, (i32, i64))> {
+        let started = self.partitions.iter().filter(move |(_, stored)| {
+            stored.header.start_offset >= 0 || stored.header.create_timestamp <= now_ms - FIRST_FETCH_MS
+        });
         started.map(|(key, stored)| (key, (stored.header.state_epoch, stored.origin)))
     }
 

@@ -18,7 +18,7 @@ use klamm_wire::state_extension::StateExtension;
 use super::ShareStateRecord;
 use super::contract::{NO_START, ShareState, ShareStateLimits};
 use crate::share::SharePartitionKey;
-use crate::share::extension::{Extra, Totals, field_bytes};
+use crate::share::extension::{Extra, Room, Totals, field_bytes};
 use crate::share::holds::Holds;
 use crate::share::ranges::{RECORD_RANGES_MAX, StateRange, StateRanges};
 use crate::share::records::{ShareSnapshotValue, ShareUpdateValue};
@@ -224,8 +224,10 @@ impl Stored {
         are_earlier_packed: bool,
         capacity: Capacity,
     ) -> Vec<ShareUpdateValue> {
-        // A new range can split an old one in two.
-        let fits_kafka = self.ranges.len() + 2 * change.ranges.len() <= capacity.ranges;
+        // A new range can split an old one in two. A leader that expects Kafka's coordinator minds the limit itself.
+        let growth = if change.extra.room == Room::OneRecord { 0 } else { 2 * change.ranges.len() };
+        let fits_record = change.ranges.len() <= capacity.ranges / 2;
+        let fits_kafka = fits_record && self.ranges.len() + growth <= capacity.ranges;
         let (shown, packed): (&[StateRange], &[StateRange]) =
             if fits_kafka && !are_earlier_packed { (&change.ranges, &[]) } else { (&[], &change.ranges) };
         // Most updates need no extension, because only what changes is stored.

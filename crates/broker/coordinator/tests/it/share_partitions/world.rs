@@ -204,14 +204,18 @@ impl World {
     fn fetch(&mut self, member: usize) -> Vec<Acquired> {
         let demand = demand(MEMBERS[member], 1 + self.below(10), self.below(2) == 0);
         let again = self.partition.acquire_orphaned(&demand, self.now);
+        let is_unsent = self.below(4) == 0;
         for offset in offsets(&again) {
             let record = &mut self.log[offset as usize];
             assert!(record.is_orphaned && record.holder.unwrap().0 == member, "{offset} has two holders");
-            record.is_orphaned = false;
+            record.is_orphaned = is_unsent;
             record.holder = Some((member, self.now.mono.plus_ms(self.config.lock_duration_ms.into())));
         }
         if !again.is_empty() {
             self.partition.store_locks(MEMBERS[member], &again, self.now);
+            if is_unsent {
+                self.partition.undo(MEMBERS[member], &again);
+            }
             return again;
         }
         let acquired = match self.partition.plan(demand.max_records) {

@@ -257,8 +257,9 @@ fn respond(
     let mut slices = Vec::new();
     for (id, delivery) in deliveries {
         let error = delivery.as_ref().err().copied().unwrap_or(ErrorCode::None);
-        let (leader_id, leader_epoch) = leaders.add(member, id, error);
         let outcome = outcomes.get(&id);
+        let any_error = outcome.filter(|_| error == ErrorCode::None).map_or(error, |outcome| outcome.error);
+        let (leader_id, leader_epoch) = leaders.add(member, id, any_error);
         let Delivery { acquired, payload } = delivery.unwrap_or_default();
         let acquired = acquired.iter().map(|range| AcquiredRecords {
             first_offset: range.first,

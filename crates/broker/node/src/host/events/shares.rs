@@ -84,6 +84,7 @@ impl fmt::Display for ShareTrouble {
             ShareTrouble::Blocked { limit, offset } => {
                 let remedy = match limit {
                     Limit::Ranges => "Only a share coordinator of Klamm can store more",
+                    Limit::Unreadable => "Another line of the log has the cause",
                     _ => "Raise that setting, or cancel waiting records",
                 };
                 let limit = limit.name();

@@ -50,11 +50,12 @@ impl Shares {
     pub fn metrics_of(&self, share: &LeaderShare, now_ms: i64) -> Option<ShareMetrics> {
         let mut leader = share.state.lock();
         let oldest_timestamp = leader.watch.oldest.map(|oldest| oldest.timestamp);
+        let unreadable = leader.watch.is_unreadable.then_some(Limit::Unreadable);
         let (partition, log_end) = leader.active_with_end().ok()?;
         let counts = partition.counts(log_end, now_ms);
         let due_since_ms = if partition.has_index() { counts.due_since_ms } else { oldest_timestamp };
         let due_since_ms = due_since_ms.filter(|_| counts.due > 0);
-        let limit = partition.reached_limit(log_end, self.has_memory());
+        let limit = partition.reached_limit(log_end, self.has_memory()).or(unreadable);
         Some(ShareMetrics {
             key: share.key.clone(),
             topic: share.topic.clone(),

@@ -148,6 +148,10 @@ impl Shares {
         self.table.read().values().cloned().collect()
     }
 
+    pub fn of_group(&self, group_id: &str) -> Vec<Arc<LeaderShare>> {
+        self.table.read().values().filter(|share| *share.key.group_id == *group_id).cloned().collect()
+    }
+
     /// The share partition of the present leadership. If it is new, the caller must have it loaded.
     ///
     /// # Errors

@@ -37,7 +37,7 @@ pub fn send(replicas: &Arc<ReplicaManager>, round: Round) {
     }
     let mut still_confirmed = BTreeMap::new();
     let mut elsewhere = BTreeMap::<Peer, Vec<(Group, SharePartitionKey, Announced)>>::new();
-    for (key, state) in replicas.coordinators.shares.started() {
+    for (key, state) in replicas.coordinators.shares.started(replicas.common.host.clock.wall_ms()) {
         let Some(topic) = image.topics.by_id(key.topic_id) else { continue };
         let Some(partition) = topic.partition(key.partition) else { continue };
         let announced = Announced { state, leader_epoch: partition.leader_epoch };

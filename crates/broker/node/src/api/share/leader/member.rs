@@ -16,7 +16,7 @@ use crate::api::share::{check_enabled, is_member_id};
 use crate::broker::ReplicaManager;
 use crate::broker::authorizer::{Operation, Resource};
 use crate::host::request::RequestContext;
-use crate::partitions::shares::LeaderState;
+use crate::partitions::shares::{LeaderShare, LeaderState};
 use crate::waiting::tasks::{Completing, join_all};
 
 /// The sender of a request.
@@ -106,7 +106,11 @@ impl<'a> Member<'a> {
     }
 
     pub fn share_key(&self, id: TopicIdPartition) -> SharePartitionKey {
-        key_of(&self.key, id)
+        SharePartitionKey {
+            topic_id: id.topic_id,
+            partition: id.partition,
+            group_id: self.key.group_id.clone(),
+        }
     }
 
     /// Checks the epoch of a request in an open session.
@@ -213,13 +217,13 @@ pub fn end_connection(replicas: &Arc<ReplicaManager>, key: &SessionKey, session_
     }
 }
 
-/// Whether a member has locks in the partitions of its session.
+/// Whether a member has locks at this broker.
 pub fn has_locks(replicas: &ReplicaManager, key: &SessionKey) -> bool {
-    let ids = replicas.shares.sessions.lock().partitions(key);
-    let mut shares = ids.into_iter().filter_map(|id| replicas.shares.get(&key_of(key, id)));
-    shares.any(|share| {
-        share.state.lock().active().is_ok_and(|partition| partition.has_locks_of(&key.member_id))
-    })
+    replicas.shares.of_group(&key.group_id).iter().any(|share| has_locks_in(share, key))
+}
+
+fn has_locks_in(share: &LeaderShare, key: &SessionKey) -> bool {
+    share.state.lock().active().is_ok_and(|partition| partition.has_locks_of(&key.member_id))
 }
 
 /// Closes a member's session and releases its records. Returns the commits of these releases.
@@ -236,13 +240,14 @@ pub fn close_session(
     if session_id.is_some() && session_id != sessions.id(key) {
         return Vec::new();
     }
-    let ids = sessions.close(key);
+    sessions.close(key);
     let was_last_session = !sessions.has_group(&key.group_id);
     drop(sessions);
 
+    // The member may have locks in partitions that its session has forgotten.
+    let of_group = shares.of_group(&key.group_id);
     let mut releases = Vec::new();
-    for id in ids {
-        let Some(share) = shares.get(&key_of(key, id)) else { continue };
+    for share in of_group.iter().filter(|share| has_locks_in(share, key)).cloned() {
         releases.push(commit(replicas, share, &mut |partition| {
             partition.release_member(&key.member_id, end, replicas.common.now());
             Ok(())
@@ -250,15 +255,11 @@ pub fn close_session(
     }
     // An administrator may now change the state of the group, and the leaders only learn about that later.
     if was_last_session {
-        for share in shares.all().into_iter().filter(|share| share.key.group_id == key.group_id) {
-            shares.change(&share, replicas.common.now(), LeaderState::invalidate);
+        for share in &of_group {
+            shares.change(share, replicas.common.now(), LeaderState::invalidate);
         }
     }
     releases
-}
-
-fn key_of(session: &SessionKey, id: TopicIdPartition) -> SharePartitionKey {
-    SharePartitionKey { topic_id: id.topic_id, partition: id.partition, group_id: session.group_id.clone() }
 }
 
 /// The leaders that a response names for partitions that this broker does not lead (KIP-951).
@@ -270,10 +271,10 @@ pub struct NewLeaders {
 
 impl NewLeaders {
     /// Notes the leader of a partition if the error says that it has moved. Returns the leader's id and epoch
-    /// for the response, and zeros for other errors.
+    /// for the response. Kafka sends zeros for other errors, after which franz-go looks for the partition at broker 0.
     pub fn add(&mut self, member: &Member<'_>, id: TopicIdPartition, error: ErrorCode) -> (i32, i32) {
         if !matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch) {
-            return (0, 0);
+            return if error == ErrorCode::None { (0, 0) } else { (-1, -1) };
         }
         let image = member.replicas.common.image.get();
         let leader = image.current_leader(id.topic_id, id.partition, &member.context.connection.listener);

@@ -64,6 +64,7 @@ fn follow(
         }
         if may_write {
             partition.skip_to(log_start);
+            partition.ask_for_room();
         }
         // An index knows the times of its records.
         let oldest = if partition.has_index() { None } else { partition.first_available(log_end) };

@@ -30,13 +30,15 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
             let mut leader = share.state.lock();
             let request = leader.scan_request(shares.has_memory());
             leader.is_scanning = request.is_some();
+            leader.watch.is_unreadable &= request.is_some();
             request
         };
         let Some(request) = request else { return };
         match step(&replicas, &share, request).await {
-            Ok(()) => {}
+            Ok(()) => share.state.lock().watch.is_unreadable = false,
             Err(ErrorCode::OffsetMovedToTieredStorage) => common.sleep(REMOTE_RETRY_MS).await,
             Err(error) => {
+                share.state.lock().watch.is_unreadable = true;
                 log_failure(&replicas, &share, "read ahead", error.into());
                 common.sleep(RETRY_MS).await;
             }
@@ -95,11 +97,11 @@ fn read(
     // The oldest formats have no timestamps.
     let or_now = |timestamp: i64| if timestamp < 0 { now_ms } else { timestamp };
     for span in spans.all.iter().filter(|span| !span.is_control && !span.is_aborted) {
-        // A record without a delay has been due since its arrival.
+        // No record has been due before its arrival, whatever its header says.
         arrived_ms = arrived_ms.max(or_now(span.timestamp)).min(now_ms);
         if !needs_records {
             let due = due_time(&config, or_now(span.timestamp), None, horizon);
-            let due_ms = due.at_ms.unwrap_or(arrived_ms);
+            let due_ms = due.at_ms.unwrap_or(0).max(arrived_ms);
             push(
                 &mut records,
                 Scanned { first: span.first, last: span.last, due_ms, key: None, flaw: due.flaw },
@@ -113,7 +115,7 @@ fn read(
             }
             let header = deliver_at(record).filter(|_| config.has_schedule);
             let due = due_time(&config, or_now(record.timestamp), header, horizon);
-            let due_ms = due.at_ms.unwrap_or(arrived_ms);
+            let due_ms = due.at_ms.unwrap_or(0).max(arrived_ms);
             let key = if config.is_ordered { record.key.map(key_hash) } else { None };
             push(
                 &mut records,
