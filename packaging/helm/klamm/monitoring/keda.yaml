@@ -12,7 +12,7 @@ spec:
   pollingInterval: 15
   # Seconds without due or locked jobs after which the last worker is stopped.
   cooldownPeriod: 300
-  # A group has no series before its first worker has fetched, and none while Prometheus does not reach the brokers.
+  # A group has no series before its first worker has subscribed, and none while Prometheus does not reach the brokers.
   # One worker is then started, and none is stopped.
   fallback:
     failureThreshold: 3

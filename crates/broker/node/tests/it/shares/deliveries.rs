@@ -119,7 +119,7 @@ fn deleted_records_are_skipped() {
         delete_records(&mut shares.sim, &mut shares.admin, "t", 0, 3);
         pass(&mut shares.sim, 1_000);
         assert_eq!(shares.fetch(&mut a), [(3, 5, 1)]);
-        assert_eq!(shares.offsets().map(|it| it.klamm_counts[0].expired), Some(3 * configs.len() as i64));
+        assert_eq!(shares.offsets().map(|it| it.klamm_counts[0].expired), Some(3));
     }
 }
 

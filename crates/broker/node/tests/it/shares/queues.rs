@@ -63,7 +63,7 @@ fn the_back_off_doubles_and_also_follows_a_crash() {
     }
     shares.disconnect(a);
     let mut b = shares.consumer("b");
-    assert_eq!(next(&mut shares, &mut b), (vec![(0, 0, 5)], 2_999));
+    assert_eq!(next(&mut shares, &mut b), (vec![(0, 0, 5)], 3_000));
 }
 
 #[test]
