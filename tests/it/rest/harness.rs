@@ -72,7 +72,7 @@ impl Queue {
         self.ok("receive", body)["jobs"].as_array().expect("jobs").clone()
     }
 
-    /// Waits for so many jobs, and returns them sorted by partition and offset.
+    /// Waits for this number of jobs, and returns them sorted by partition and offset.
     #[track_caller]
     pub fn take(&self, count: usize, mut body: Value) -> Vec<Value> {
         let mut jobs = Vec::new();

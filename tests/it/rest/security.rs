@@ -16,9 +16,9 @@ fn allow(dev: &Dev, rule: &str) {
 fn the_logins_and_acls_of_the_cluster_apply() {
     let (dev, apis) = start(&["--secure"]);
     let admin = Queue::create(&apis[0], "mails/senders", json!({}));
-    let nobody = apis[0].with("authorization", "");
-    assert_eq!(nobody.raw("GET", "/topics", "").field("www-authenticate"), Some("Basic realm=\"REST API\""));
-    assert_eq!(ask(&nobody, "GET", "/topics", "").1["error_code"], 40101);
+    let guest = apis[0].with("authorization", "");
+    assert_eq!(guest.raw("GET", "/topics", "").field("www-authenticate"), Some("Basic realm=\"REST API\""));
+    assert_eq!(ask(&guest, "GET", "/topics", "").1["error_code"], 40101);
     admin.through(&apis[0].with_password("admin", "wrong")).refused(
         "receive",
         json!({}),

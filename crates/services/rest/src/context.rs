@@ -54,7 +54,7 @@ impl Context {
         (self.options.settings.connections_max / 32).max(8)
     }
 
-    /// Waits until so many bytes are free for a response.
+    /// Waits until this number of bytes are free for a response.
     pub async fn reserve(&self, bytes: u32) -> Result<Reservation> {
         let permits = self.responses.clone().acquire_many_owned(bytes);
         match tokio::time::timeout(MEMORY_WAIT_MAX, permits).await {

@@ -20,7 +20,7 @@ use crate::call::Call;
 use crate::callers::Queue;
 use crate::fault::{Fault, Result};
 
-/// Size after which a response gets no further job. So much memory is reserved for it.
+/// Size after which a response gets no further job. This much memory is reserved for it.
 const RESPONSE_BYTES: u32 = 1 << 20;
 
 /// What a client asks for.

@@ -17,7 +17,7 @@ const SUBSCRIPTION_TIME_MAX: Duration = Duration::from_secs(30);
 const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
 
-/// Subscribes for a worker, unless nobody has said where the group begins. By default it would skip the waiting jobs.
+/// Subscribes for a worker, unless the start of the group is still open. By default it would skip the waiting jobs.
 pub async fn subscribe_reader(call: &Call<'_>, group: &str, queue: &Queue) -> Result<()> {
     let _turn = queue.subscribing.lock().await;
     if !queue.needs_subscription.get() {
