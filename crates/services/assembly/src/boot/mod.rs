@@ -128,8 +128,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         }
     };
     let started = started.and_then(|()| security.adopt(&work.node).map_err(Some));
-    let started =
-        started.and_then(|()| registry.start(&settings, &security, &work.node, clock).map_err(Some));
+    let started = started.and_then(|()| Ok(registry.start(&settings, &security, &work.node, clock)?));
     let started = started.and_then(|()| rest.start(&settings, &security, &work.node, clock).map_err(Some));
     let mut started = started.and_then(|rest| Ok((console.start(&settings, &security, observed)?, rest)));
     if let Ok((console, rest)) = &mut started {
