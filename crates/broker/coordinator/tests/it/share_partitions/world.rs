@@ -407,7 +407,7 @@ impl World {
         self.commit();
     }
 
-    /// Compaction removes a record that nobody has, and the leader notices it.
+    /// Compaction removes a record that is not locked, and the leader notices it.
     fn compact(&mut self) {
         self.settle();
         let offset = (self.partition.start() + self.below(30)) as usize;
