@@ -216,6 +216,7 @@ mod tests {
             let moment = || Moment {
                 unfinished: None,
                 is_held_back: false,
+                lock_time: Duration::ZERO,
                 has_remote_records: added.is_some_and(|added: u64| last_read.elapsed().as_secs() >= added),
             };
             let end =

@@ -45,7 +45,7 @@ pub mod action {
     pub const CANCEL: i8 = 5;
     /// An operator makes a job that is not locked due. It still waits for earlier jobs with its key.
     pub const RUN_NOW: i8 = 6;
-    /// An operator ends the lock of any holder. The job is due at once, and the delivery does not count.
+    /// Ends the lock of the holder, or without one any lock. The job is due at once, and the delivery does not count.
     pub const UNLOCK: i8 = 7;
 }
 

@@ -3,9 +3,8 @@
 use klamm_base::{ErrorCode, Now};
 
 use super::SharePartition;
-use super::dead::DeadCause;
 use super::due::backoff_ms;
-use super::flights::{Flight, Outcome, Status, Tie};
+use super::flights::{DeadCause, Flight, Outcome, Status, Tie};
 use crate::share::holds::Hold;
 use crate::share::ranges::{ACKNOWLEDGED, ARCHIVED, ARCHIVING, AVAILABLE, StateRange};
 use crate::share::shard::contract::StateRefusal;

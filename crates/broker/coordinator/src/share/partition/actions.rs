@@ -118,8 +118,8 @@ impl SharePartition {
         if action.kind == action::EXTEND && !self.config.allows_renewal {
             return outcome::RENEWAL_DISABLED;
         }
-        let is_allowed =
-            |flight: &Flight| action.kind == action::UNLOCK || flight.is_acquired_by(&action.holder);
+        let is_of_operator = action.kind == action::UNLOCK && action.holder.is_empty();
+        let is_allowed = |flight: &Flight| is_of_operator || flight.is_acquired_by(&action.holder);
         let Some(flight) = self.flights.take(action.offset, action.offset, &is_allowed).pop() else {
             return outcome::NOT_LOCKED;
         };

@@ -3,33 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::SharePartition;
-use super::due::Flaw;
-use super::flights::{Flight, Outcome};
+use super::flights::{DeadCause, Flight, Outcome};
 use crate::share::ranges::{ARCHIVED, ARCHIVING};
 
 /// Memory of a range of dead records.
 const DEAD_BYTES: usize = 56;
-
-/// Why records are not delivered again although no member has accepted them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeadCause {
-    Rejected,
-    DeliveryLimit,
-    /// The broker does not keep the time of the records. Only the leader that has found the flaw knows it.
-    Time(Option<Flaw>),
-}
-
-impl DeadCause {
-    /// The message of a dead letter. The first two are Kafka's.
-    pub fn text(self) -> &'static str {
-        match self {
-            DeadCause::Rejected => "Offset rejected by client.",
-            DeadCause::DeliveryLimit => "Offset delivery count exceeded the threshold.",
-            DeadCause::Time(Some(flaw)) => flaw.text(),
-            DeadCause::Time(None) => "The time of the record is invalid, or too far away.",
-        }
-    }
-}
 
 /// Records for the dead-letter topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

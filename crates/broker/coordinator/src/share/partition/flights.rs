@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_base::Mono;
 
-use super::dead::DeadCause;
+use super::due::Flaw;
 
 /// Offsets from `first` to `last` that are in flight together.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +69,27 @@ pub enum Outcome {
         from_ms: i64,
     },
     Dead(DeadCause),
+}
+
+/// Why records are not delivered again although no member has accepted them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeadCause {
+    Rejected,
+    DeliveryLimit,
+    /// The broker does not keep the time of the records. Only the leader that has found the flaw knows it.
+    Time(Option<Flaw>),
+}
+
+impl DeadCause {
+    /// The message of a dead letter. The first two are Kafka's.
+    pub fn text(self) -> &'static str {
+        match self {
+            DeadCause::Rejected => "Offset rejected by client.",
+            DeadCause::DeliveryLimit => "Offset delivery count exceeded the threshold.",
+            DeadCause::Time(Some(flaw)) => flaw.text(),
+            DeadCause::Time(None) => "The time of the record is invalid, or too far away.",
+        }
+    }
 }
 
 impl Flight {

@@ -9,14 +9,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::due::Flaw;
 use super::runs::{FIRST_KEY, Run, Runs};
-use super::scanning::Scanned;
 use crate::share::holds::Hold;
 
 /// Memory of each kind of entry, with the unused part of its node.
 const SKIPPED_BYTES: usize = 32;
 const HEAD_BYTES: usize = 44;
 const SUCCESSOR_BYTES: usize = 52;
+
+/// Consecutive offsets of the log, as the leader has read them ahead.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Scanned {
+    pub first: i64,
+    pub last: i64,
+    /// In milliseconds since 1970.
+    pub due_ms: i64,
+    /// The hash of a single record's key, if the group has an order and the record has a key.
+    pub key: Option<u64>,
+    pub flaw: Option<Flaw>,
+}
 
 /// Whether records were delivered before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -50,11 +50,13 @@ use klamm_settings::{QueueConfig, ShareGroupConfig};
 
 pub use self::acknowledge::{Acknowledgement, SessionEnd, acknowledgement_type};
 pub use self::counts::{Counts, Flawed, Limit};
-pub use self::dead::{DeadCause, DeadRange};
+pub use self::dead::DeadRange;
 pub use self::due::{DELIVER_AT, DueTime, Flaw, Horizon, due_time, key_hash};
+pub use self::flights::DeadCause;
 use self::flights::{Flight, Flights, Lock, Status, Tie};
 use self::index::Index;
-pub use self::scanning::{ScanRequest, ScanResult, Scanned};
+pub use self::index::Scanned;
+pub use self::scanning::{ScanRequest, ScanResult};
 pub use self::window::{LogBatch, ReadPlan};
 use super::extension::{Room, Totals};
 use super::holds::Holds;
@@ -194,6 +196,15 @@ impl SharePartition {
             |config: &ShareGroupConfig| (config.reads_committed, config.dead_letter_topic.is_some());
         let old = std::mem::replace(&mut self.config, config.clone());
         if old.queue != config.queue || (self.has_index() && read_by(&old) != read_by(config)) {
+            self.reset_index();
+        }
+    }
+
+    /// Reads all waiting records again, because the retention of their topic has become shorter than their times may
+    /// need.
+    pub fn retention_shortened(&mut self) {
+        if self.config.queue.is_some_and(|queue| queue.has_schedule || queue.delay_ms > 0) {
+            self.flawed.latest = None;
             self.reset_index();
         }
     }

@@ -6,24 +6,11 @@
 use klamm_base::Now;
 use klamm_settings::QueueConfig;
 
-use super::dead::DeadCause;
-use super::due::{Flaw, backoff_ms};
-use super::flights::{Flight, Outcome};
-use super::index::Attempt;
+use super::due::backoff_ms;
+use super::flights::{DeadCause, Flight, Outcome};
+use super::index::{Attempt, Scanned};
 use super::{PieceKind, SharePartition};
 use crate::share::ranges::{ARCHIVING, StateRange};
-
-/// Consecutive offsets of the log, as the leader has read them ahead.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Scanned {
-    pub first: i64,
-    pub last: i64,
-    /// In milliseconds since 1970.
-    pub due_ms: i64,
-    /// The hash of a single record's key, if the group has an order and the record has a key.
-    pub key: Option<u64>,
-    pub flaw: Option<Flaw>,
-}
 
 /// Where and how the leader continues to read ahead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

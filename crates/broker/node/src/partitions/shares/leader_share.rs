@@ -81,6 +81,8 @@ pub struct LeaderState {
 pub struct Watch {
     /// The value of `Partition::compactions` up to which the index is verified.
     pub compactions: u64,
+    /// The retention of the topic in the last round; `None` if it had none.
+    pub retention_ms: Option<i64>,
     /// The last attempt to read ahead has failed.
     pub is_unreadable: bool,
     /// Only known without an index.

@@ -135,3 +135,14 @@ fn records_from_all_over_a_large_batch_are_sent_once_and_in_order() {
     all.sort_unstable();
     assert_eq!(all, Vec::from_iter(0..JOBS));
 }
+
+#[test]
+fn a_shorter_retention_is_reported_before_it_removes_a_job() {
+    let mut shares = Shares::with_group(&[("klamm.share.schedule.enable", "true")]);
+    let later = Some((shares.sim.now.wall_ms + 24 * HOUR_MS).to_string());
+    shares.produce_jobs(BatchOptions::default(), &[(None, "v", later)]);
+    pass(&mut shares.sim, 3_000);
+    assert_eq!(shares.configure_resource(2, "t", &[("retention.ms", "3600000")]), 0);
+    pass(&mut shares.sim, 3_000);
+    assert!(shares.log().contains("further away than retention.ms"));
+}

@@ -76,14 +76,18 @@ impl Shares {
     }
 
     pub fn configure(&mut self, configs: &[(&str, &str)]) -> i16 {
+        self.configure_resource(32, "g", configs)
+    }
+
+    pub fn configure_resource(&mut self, resource_type: i8, name: &str, configs: &[(&str, &str)]) -> i16 {
         let config = |(name, value): &(&str, &str)| AlterableConfig {
             name: name.to_string(),
             config_operation: 0,
             value: Some(value.to_string()),
         };
         let resource = AlterConfigsResource {
-            resource_type: 32,
-            resource_name: "g".to_owned(),
+            resource_type,
+            resource_name: name.to_owned(),
             configs: configs.iter().map(config).collect(),
         };
         self.call(1, &IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false })

@@ -11,7 +11,7 @@ use klamm_coordinator::share::partition::{Acquired, Demand, LogBatch, ShareParti
 use klamm_settings::ShareGroupConfig;
 
 use super::change_active;
-use super::copying::Copying;
+use super::copying::{self, Copying};
 use super::reading::{self, Delivery, Found, Payload};
 use super::spans::SpanRead;
 use crate::broker::ReplicaManager;
@@ -174,7 +174,7 @@ impl Acquiring<'_> {
             schedule: self.config.queue.filter(|queue| queue.has_schedule),
             now_ms: replicas.common.host.clock.wall_ms(),
         };
-        let found = reading::find(self.partition, copying).await;
+        let found = copying::find(self.partition, copying).await;
         let Found { payload, end, missing } = match found {
             Ok(found) => found,
             Err(error) => {

@@ -9,7 +9,8 @@ use klamm_records::compact::select;
 use klamm_records::{BatchBuilder, BatchOptions, BatchView, Header, Limits, Record, Scratch};
 use klamm_settings::QueueConfig;
 
-use super::reading::{Found, Payload, gaps, within};
+use super::on_reader_thread;
+use super::reading::{Found, Payload, gaps, spans, within};
 use super::scan::{deliver_at, each_record};
 use super::spans::{Span, SpanRead};
 use crate::partitions::Partition;
@@ -40,10 +41,30 @@ struct Part {
     missing: Vec<(i64, i64)>,
 }
 
+/// Reads the records of acquired offsets. The stored batches are sent as they are if at least half of their offsets
+/// are acquired. Otherwise the response gets a copy with only the acquired records.
+pub(super) async fn find(partition: &Arc<Partition>, copying: Copying) -> Result<Found, ErrorCode> {
+    let read = copying.read;
+    let acquired = &copying.acquired;
+    let count: i64 = acquired.iter().map(Acquired::size).sum();
+    let is_dense = read.last - read.first < 2 * count;
+    if is_dense {
+        // The batches may have further offsets before and after the acquired ones, or may not all fit.
+        let spans = spans(partition, read).await?;
+        let offsets_read = spans.all.first().map_or(0, |span| spans.end - span.first);
+        let acquired_read: i64 = within(acquired, 0, spans.end - 1).map(|range| range.size()).sum();
+        if offsets_read <= 2 * acquired_read {
+            let payload = spans.slice(read.first, read.last).map_or(Payload::None, Payload::Slice);
+            return Ok(Found { payload, end: spans.end, missing: gaps(read.first, &spans) });
+        }
+    }
+    Box::pin(on_reader_thread(partition, move |partition, scratch| copying.run(partition, scratch))).await
+}
+
 impl Copying {
     /// Copies batch after batch, until the response is full or a batch cannot be read. The earlier batches are sent
     /// even then: the cache of remote storage may never have all batches at the same time. Blocks on the disk.
-    pub fn run(&self, partition: &Partition, scratch: &mut Scratch) -> Result<Found, ErrorCode> {
+    fn run(&self, partition: &Partition, scratch: &mut Scratch) -> Result<Found, ErrorCode> {
         let mut copied = Vec::new();
         let mut missing = Vec::new();
         let mut end = self.read.first;

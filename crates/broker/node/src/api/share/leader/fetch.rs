@@ -176,7 +176,10 @@ impl Fetch<'_> {
 
             let may_acquire = is_late || !has_min_bytes || self.has_enough(parts, &config).await;
             let has_acquired = may_acquire && self.acquire_all(parts, &config).await;
-            if has_acquired || is_late || parts.iter().all(|part| part.delivery.is_err()) {
+            // A client that only waits must learn at once that a partition has moved.
+            let failed_count = parts.iter().filter(|part| part.delivery.is_err()).count();
+            let has_failed = failed_count == parts.len() || (self.only_waits && failed_count > 0);
+            if has_acquired || is_late || has_failed {
                 return;
             }
 

@@ -53,6 +53,12 @@ fn partition_of(replicas: &ReplicaManager, share: &LeaderShare) -> Result<Arc<Pa
         .ok_or(ErrorCode::NotLeaderOrFollower)
 }
 
+/// `None` if the topic of a partition does not delete records by their age.
+fn retention_ms(partition: &Partition) -> Option<i64> {
+    let topic = partition.config();
+    (topic.cleanup_delete && topic.retention_ms >= 0).then_some(topic.retention_ms)
+}
+
 /// Runs `change` under the lock of a share partition. Returns `None` if it is not loaded yet, or was dropped.
 fn change_active<T>(
     replicas: &ReplicaManager,

@@ -7,7 +7,6 @@ use klamm_base::ErrorCode;
 use klamm_coordinator::share::partition::Acquired;
 use klamm_log::FileSlice;
 
-use super::copying::Copying;
 use super::on_reader_thread;
 use super::spans::{SpanRead, Spans};
 use crate::partitions::Partition;
@@ -62,26 +61,6 @@ pub(super) async fn spans(partition: &Arc<Partition>, read: SpanRead) -> Result<
         Ok(spans)
     });
     Box::pin(loading).await
-}
-
-/// Reads the records of acquired offsets. The stored batches are sent as they are if at least half of their offsets
-/// are acquired. Otherwise the response gets a copy with only the acquired records.
-pub(super) async fn find(partition: &Arc<Partition>, copying: Copying) -> Result<Found, ErrorCode> {
-    let read = copying.read;
-    let acquired = &copying.acquired;
-    let count: i64 = acquired.iter().map(Acquired::size).sum();
-    let is_dense = read.last - read.first < 2 * count;
-    if is_dense {
-        // The batches may have further offsets before and after the acquired ones, or may not all fit.
-        let spans = spans(partition, read).await?;
-        let offsets_read = spans.all.first().map_or(0, |span| spans.end - span.first);
-        let acquired_read: i64 = within(acquired, 0, spans.end - 1).map(|range| range.size()).sum();
-        if offsets_read <= 2 * acquired_read {
-            let payload = spans.slice(read.first, read.last).map_or(Payload::None, Payload::Slice);
-            return Ok(Found { payload, end: spans.end, missing: gaps(read.first, &spans) });
-        }
-    }
-    Box::pin(on_reader_thread(partition, move |partition, scratch| copying.run(partition, scratch))).await
 }
 
 /// The ranges of offsets from `first` to the end of `spans` that are in no batch.

@@ -9,7 +9,7 @@ use klamm_coordinator::share::session::DETACHED;
 
 use super::member::{close_session, has_locks};
 use super::spans::SpanRead;
-use super::{announcements, partition_of, reading, storage};
+use super::{announcements, partition_of, reading, retention_ms, storage};
 use crate::broker::ReplicaManager;
 use crate::host::events::{ShareEvent, ShareTrouble};
 use crate::partitions::Partition;
@@ -55,10 +55,15 @@ fn follow(
     let config = may_have_changed.then(|| replicas.common.share_group_config(&share.key.group_id));
     let log_start = partition.log_start();
     let compactions = partition.compactions();
+    let retention_ms = retention_ms(partition);
     let unknown_oldest = replicas.shares.change(share, now, |leader| {
         let may_write = leader.may_write();
         let is_compacted = leader.watch.compactions != compactions;
+        let earlier_retention_ms = std::mem::replace(&mut leader.watch.retention_ms, retention_ms);
         let (partition, log_end) = leader.active_with_end().ok()?;
+        if retention_ms.unwrap_or(i64::MAX) < earlier_retention_ms.unwrap_or(i64::MAX) {
+            partition.retention_shortened();
+        }
         if let Some(config) = &config {
             partition.set_config(config);
         }

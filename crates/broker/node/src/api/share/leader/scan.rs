@@ -9,7 +9,7 @@ use klamm_coordinator::share::partition::{
 use klamm_records::{AnyBatch, BatchView, Limits, Record, Scratch};
 
 use super::spans::{Span, SpanRead};
-use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of, retention_ms};
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
 use crate::partitions::shares::LeaderShare;
@@ -50,8 +50,7 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
 async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanRequest) -> Result<(), ErrorCode> {
     let partition = partition_of(replicas, share)?;
     let limits = replicas.batch_limits.for_reading();
-    let topic = partition.config();
-    let retention_ms = (topic.cleanup_delete && topic.retention_ms >= 0).then_some(topic.retention_ms);
+    let retention_ms = retention_ms(&partition);
     let horizon = Horizon { now_ms: replicas.common.host.clock.wall_ms(), retention_ms };
     let read = on_reader_thread(&partition, move |partition, scratch| {
         read(partition, &request, horizon, &limits, scratch)

@@ -8,7 +8,7 @@ use klamm_coordinator::share::shard::contract::{ShareState, StateRefusal, StateR
 use klamm_replica::ReadBound;
 use klamm_settings::{OffsetReset, ShareGroupConfig};
 
-use super::{REMOTE_RETRY_MS, announcements, log_failure, on_reader_thread, partition_of};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of, retention_ms};
 use crate::api::share::persister::ask_one;
 use crate::broker::{Common, ReplicaManager};
 use crate::partitions::shares::{LeaderShare, LeaderState, Phase};
@@ -90,6 +90,7 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
     let (high_watermark, last_stable) = partition.consumer_ends();
     let log_start = partition.log_start();
     let compactions = partition.compactions();
+    let retention_ms = retention_ms(&partition);
     let now = replicas.common.now();
     let has_sessions = replicas.shares.sessions.lock().has_group(&share.key.group_id);
     let is_current = replicas.shares.change(share, now, |leader| {
@@ -103,6 +104,7 @@ async fn load(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>) -> Resul
             Phase::Loading => {
                 leader.watch.expired = state.extra.totals.expired;
                 leader.watch.compactions = compactions;
+                leader.watch.retention_ms = retention_ms;
                 let mut loaded = SharePartition::new(state, config, now);
                 loaded.skip_to(log_start);
                 leader.phase = Phase::Active(Box::new(loaded));
@@ -139,8 +141,9 @@ pub fn begin_comparison(replicas: &Arc<ReplicaManager>, share: &Arc<LeaderShare>
             return;
         }
         owner.shares.remove(&share, ErrorCode::FencedStateEpoch);
-        if summary.start >= 0 {
-            announcements::receive(&owner, &share.key);
+        let partition = partition_of(&owner, &share).ok().filter(|_| summary.start >= 0);
+        if let Some(successor) = partition.and_then(|it| owner.shares.get_or_add(&share.key, &it).ok()) {
+            begin_load(&owner, &successor);
         }
     }));
 }
