@@ -144,8 +144,11 @@ impl ShareSessions {
         was_new_or_failed || has_error
     }
 
-    pub fn close(&mut self, key: &SessionKey) {
-        self.partitions -= self.by_key.remove(key).map_or(0, |session| session.partitions.len());
+    /// Removes a session, and returns its partitions in ascending order.
+    pub fn close(&mut self, key: &SessionKey) -> Vec<TopicIdPartition> {
+        let partitions = self.by_key.remove(key).map(|session| session.partitions).unwrap_or_default();
+        self.partitions -= partitions.len();
+        partitions.into_keys().collect()
     }
 
     /// The sessions that a connection has opened, with their ids.

@@ -240,14 +240,19 @@ pub fn close_session(
     if session_id.is_some() && session_id != sessions.id(key) {
         return Vec::new();
     }
-    sessions.close(key);
+    let ids = sessions.close(key);
     let was_last_session = !sessions.has_group(&key.group_id);
     drop(sessions);
 
-    // The member may have locks in partitions that its session has forgotten.
+    // As in Kafka, locks stay in partitions that the session has forgotten. But those of a queue may last for hours.
+    let is_released = |share: &&Arc<LeaderShare>| {
+        let id = TopicIdPartition { topic_id: share.key.topic_id, partition: share.key.partition };
+        let is_queue = share.state.lock().active().is_ok_and(|partition| partition.has_index());
+        (is_queue || ids.binary_search(&id).is_ok()) && has_locks_in(share, key)
+    };
     let of_group = shares.of_group(&key.group_id);
     let mut releases = Vec::new();
-    for share in of_group.iter().filter(|share| has_locks_in(share, key)).cloned() {
+    for share in of_group.iter().filter(is_released).cloned() {
         releases.push(commit(replicas, share, &mut |partition| {
             partition.release_member(&key.member_id, end, replicas.common.now());
             Ok(())
