@@ -19,6 +19,8 @@ fn a_wrong_request_is_told_its_cause() {
         ("receive?wait_ms=5", json!({}), "have no query"),
         ("send", json!({"jobs": [{"key": "a"}]}), "jobs[0]: the field value is missing"),
         ("send", json!({"jobs": [{"value": 1, "key": 1}]}), "jobs[0]: key: it must be a string"),
+        ("send", json!({"jobs": [{"value": 1, "deliver_at_ms": 1_767_225_600}]}), "looks like seconds"),
+        ("send", json!({"jobs": [{"value": 1, "delay_ms": -1}]}), "milliseconds, 0 or more"),
         ("acknowledge", json!({"receipts": "a"}), "receipts: it must be a list"),
     ] {
         let message = queue.refused(verb, body, (400, "invalid_request"));
@@ -38,6 +40,12 @@ fn limits_follow_the_memory_of_the_node() {
     assert!(response.contains("4194304 bytes (klamm.rest.request.max.bytes)"), "{response}");
     let numbers = json!({"jobs": [{"value": vec![0; 200_000]}]});
     assert!(queue.refused("send", numbers, (413, "too_large")).contains("klamm.rest.memory.max.bytes"));
+
+    // Two of these exceed the memory for values, so each must free its reservation.
+    for _ in 0..3 {
+        let numbers = json!({"receipts": vec![0; 100_000]});
+        queue.refused("acknowledge", numbers, (400, "invalid_request"));
+    }
 
     let (status, response) =
         queue.post("send", json!({"jobs": [{"value": "x".repeat(2 << 20)}, {"value": 1}]}));

@@ -43,6 +43,7 @@ fn v2_writes_where_javas_producer_would() {
         ("json", "/topics/orders/partitions/100", &one, (404, 40402)),
         ("json", "/topics/orders", &json!({"records": []}), (422, 422)),
         ("binary", "/topics/orders", &one, (422, 422)),
+        ("binary", "/topics/orders", &json!({"records": [{"value": "hello world"}]}), (422, 422)),
         ("avro", "/topics/orders", &one, (422, 42202)),
         ("xml", "/topics/orders", &one, (415, 415)),
     ] {

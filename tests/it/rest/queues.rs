@@ -109,6 +109,39 @@ fn a_time_is_kept_or_refused() {
 }
 
 #[test]
+fn no_delay_outlasts_the_retention() {
+    let (_dev, apis) = start(&[]);
+    let queue =
+        Queue::create(&apis[0], "mails/senders", json!({"topic_settings": {"retention.ms": 3_600_000}}));
+    queue.send(json!(1));
+    let job = queue.next();
+    let release = json!({"receipts": [job["receipt"]], "delay_ms": 7_200_000});
+    assert!(queue.refused("release", release, (409, "conflict")).contains("retention.ms=3600000"));
+    queue.ok("acknowledge", receipts([&job]));
+    let slow =
+        Queue::create(&apis[0], "mails/slow", json!({"settings": {"klamm.share.delay.ms": 7_200_000}}));
+    let message = slow.refused("send", json!({"jobs": [{"value": 2}]}), (409, "conflict"));
+    assert!(message.contains("klamm.share.delay.ms") && message.contains("retention.ms"), "{message}");
+}
+
+#[test]
+fn a_refused_put_says_what_to_do() {
+    let (_dev, apis) = start(&[]);
+    for _ in 0..2 {
+        Queue::create(&apis[0], "mails/senders", json!({"partitions": 2, "dead_letter_topic": "dlq.mails"}));
+    }
+    let long_lock = json!({"settings": {"share.record.lock.duration.ms": 3_600_000}});
+    for (path, body, expected, advice) in [
+        ("/queues/faxes/senders", json!({"dead_letter_topic": "dlq.faxes"}), 409, "belongs to the group"),
+        ("/queues/mails/senders", json!({"partitions": 1}), 409, "cannot be removed"),
+        ("/queues/mails/senders", long_lock, 400, "set klamm.share.lock.duration.ms"),
+    ] {
+        let (status, response) = ask(&apis[0], "PUT", path, &body.to_string());
+        assert!(status == expected && response["message"].as_str().unwrap().contains(advice), "{response}");
+    }
+}
+
+#[test]
 fn no_byte_of_a_job_is_lost_or_altered() {
     let (_dev, apis) = start(&[]);
     let queue = Queue::create(&apis[0], "mails/json", json!({}));

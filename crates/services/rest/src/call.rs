@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use klamm_http::{Request, Response, Status, count_json_values};
+use klamm_http::{Request, Response, Status};
 use klamm_settings::RestSettings;
 use serde_json::Value;
 
@@ -18,6 +18,8 @@ pub struct Call<'a> {
     pub context: &'a Context,
     pub caller: Rc<Caller>,
     pub request: &'a Request,
+    /// Number of values in the JSON of the body.
+    pub values: usize,
     /// The decoded parameters of the path, by their names.
     pub parameters: Vec<(&'static str, String)>,
 }
@@ -36,7 +38,7 @@ impl<'a> Call<'a> {
         }
         let body = &self.request.body;
         let values_max = self.context.values_max();
-        if count_json_values(body) > values_max {
+        if self.values > values_max {
             let message = format!(
                 "the body has more than {values_max} values, of which an object counts ten; send several requests, or \
                  raise {}",

@@ -5,13 +5,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_settings::RestSettings;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use crate::fault::{Fault, Kind, Result};
 use crate::options::Options;
 
 /// Memory that a parsed value of JSON may need, as a record, a header or data of a schema.
 const VALUE_BYTES: usize = 128;
+/// Number of values that need no reservation. Long polls have fewer, so they keep no large body waiting.
+const FREE_VALUES: usize = 128;
+/// Maximum number of fetches of a login from one leader at a time; that of its connections.
+const FETCHES_MAX: usize = 8;
 /// Maximum time for which a request waits for memory.
 const MEMORY_WAIT_MAX: Duration = Duration::from_secs(10);
 
@@ -23,6 +27,8 @@ pub struct Context {
     pub watches: Arc<Semaphore>,
     /// A permit for each byte of jobs that are being fetched, or sent to a client.
     responses: Arc<Semaphore>,
+    /// A permit for each value of JSON in the bodies of running requests.
+    values: Semaphore,
 }
 
 /// Memory for the jobs of one response.
@@ -35,6 +41,7 @@ impl Context {
             waiters: Semaphore::new(connections / 4 * 3),
             watches: Arc::new(Semaphore::new(connections / 4)),
             responses: Arc::new(Semaphore::new(quarter_of_memory(&options.settings))),
+            values: Semaphore::new(options.settings.memory_bytes_max / VALUE_BYTES),
             options,
         }
     }
@@ -44,7 +51,7 @@ impl Context {
         quarter_of_memory(&self.options.settings)
     }
 
-    /// Maximum number of values in the JSON of a body.
+    /// Maximum number of values in the JSON of a body, and in that of all bodies together.
     pub fn values_max(&self) -> usize {
         self.options.settings.memory_bytes_max / VALUE_BYTES
     }
@@ -52,6 +59,27 @@ impl Context {
     /// Maximum number of logins whose connections stay open.
     pub fn callers_max(&self) -> usize {
         (self.options.settings.connections_max / 32).max(8)
+    }
+
+    /// Maximum number of fetches of a login from one leader, so that they take at most a quarter of the memory for
+    /// responses if each reserves `bytes`.
+    pub fn fetches_max(&self, bytes: u32) -> usize {
+        (quarter_of_memory(&self.options.settings) / 4 / bytes as usize).clamp(1, FETCHES_MAX)
+    }
+
+    /// Waits for the memory to parse this number of values. A body with too many gets none, because it is not parsed.
+    pub async fn reserve_values(&self, count: usize) -> Result<Option<SemaphorePermit<'_>>> {
+        if count <= FREE_VALUES || count > self.values_max() {
+            return Ok(None);
+        }
+        let permits = self.values.acquire_many(u32::try_from(count).unwrap_or(u32::MAX));
+        match tokio::time::timeout(MEMORY_WAIT_MAX, permits).await {
+            Ok(Ok(permits)) => Ok(Some(permits)),
+            _ => Err(Fault::new(
+                Kind::Busy,
+                format!("other requests take all memory; try again, or raise {}", RestSettings::MEMORY_MAX),
+            )),
+        }
     }
 
     /// Waits until this number of bytes are free for a response.

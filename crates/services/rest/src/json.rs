@@ -44,8 +44,11 @@ impl<'a> Json<'a> {
         serde_json::from_str(self.0).map_err(|_| Fault::invalid("it must be a string of valid Unicode"))
     }
 
+    /// Accepts several lines. A space within a line is refused, because it shows that the string is plain text.
     pub fn base64(self) -> Result<Vec<u8>> {
-        let bytes = self.text().ok().and_then(|text| base64::decode_any(&text.replace(SPACES, "")));
+        let joined =
+            |text: String| String::from_iter(text.split(['\r', '\n']).map(|line| line.trim_matches(SPACES)));
+        let bytes = self.text().ok().and_then(|text| base64::decode_any(&joined(text)));
         bytes.ok_or_else(|| Fault::invalid("it must be a string in Base64"))
     }
 
@@ -184,6 +187,12 @@ mod tests {
     fn equal_values_have_one_compact_text() {
         let json = Json::parse(r#"{ "a b" : [ "\u00e9\"", "\ud800", 1.0 ] }"#).unwrap();
         assert_eq!(json.compact(), r#"{"a b":["é\"","\ud800",1.0]}"#);
+    }
+
+    #[test]
+    fn base64_may_have_lines_but_no_words() {
+        assert_eq!(Json::parse(r#"" aGVs\r\n  bG8\n""#).unwrap().base64().unwrap(), b"hello");
+        assert!(Json::parse(r#""hello world""#).unwrap().base64().is_err());
     }
 
     #[test]

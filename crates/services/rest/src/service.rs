@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_http::{Method, Request, Response, Status, is_cross_site_change};
+use klamm_http::{Method, Request, Response, Status, count_json_values, is_cross_site_change};
 use klamm_settings::{HttpListener, RestSettings};
 
 use crate::call::{Call, JSON, json_response};
@@ -80,7 +80,9 @@ impl Service {
             ));
         }
         let caller = self.callers.of(request, &self.context).await?;
-        handler(&Call { context: &self.context, caller, request, parameters }).await
+        let values = count_json_values(&request.body);
+        let _memory = self.context.reserve_values(values).await?;
+        handler(&Call { context: &self.context, caller, request, values, parameters }).await
     }
 
     /// Closes the connections that are not used any more.

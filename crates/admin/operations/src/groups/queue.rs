@@ -88,6 +88,14 @@ impl Backlog {
     }
 }
 
+/// What a leader names instead of a limit if a batch is damaged, or its store fails.
+pub const UNREADABLE: &str = "unreadable records";
+
+/// The words for what blocks a partition, as in "blocked by …".
+pub fn obstacle(limit: &str) -> String {
+    if limit == UNREADABLE { limit.to_owned() } else { format!("the limit on {limit}") }
+}
+
 impl Blocked {
     pub(super) fn of(counts: &ShareRecordCounts) -> Option<Blocked> {
         let is_blocked = !counts.blocked_by.is_empty();

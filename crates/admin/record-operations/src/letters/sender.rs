@@ -96,7 +96,11 @@ impl<'a> Sender<'a> {
         let record =
             RecordRef { partition: Some(0), key: Some(key), value: Some(&value), ..RecordRef::default() };
         match self.transact(&[(&topic, record)]).await? {
-            Some(fault) => Err(fault.context(format!("cannot store the progress in {topic}"))),
+            Some(fault) => Err(fault.context(format!("cannot store the progress in {topic}")).with_remedy(format!(
+                "The progress is one record of {} bytes. If that is too large, raise max.message.bytes and \
+                 segment.bytes of this topic, and repeat the redrive.",
+                value.len()
+            ))),
             None => Ok(()),
         }
     }

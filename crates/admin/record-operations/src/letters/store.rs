@@ -77,8 +77,8 @@ pub async fn prepare(cluster: &Cluster, target: &Target, mode: Mode) -> Result<(
         return check_compacted(cluster, &name).await;
     }
     let replicas = target.letters.partitions.first().map(|partition| partition.replicas.len() as i16);
-    // Only closed segments are compacted.
-    let config = [(CLEANUP_POLICY, "compact"), ("segment.bytes", "16MiB")];
+    // Only closed segments are compacted. The progress is one record, which grows with each gap between sent letters.
+    let config = [(CLEANUP_POLICY, "compact"), ("segment.bytes", "16MiB"), ("max.message.bytes", "16777216")];
     let topic = CreateTopic {
         name,
         partitions: Some(1),

@@ -10,6 +10,7 @@ use klamm_base::ErrorCode;
 use klamm_client_core::registry::{Registry, Schema};
 use klamm_client_core::{Cluster, ClusterOptions, Producer, ProducerOptions, Security, Topic};
 use klamm_security::sasl::Login;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::pool::Pool;
@@ -51,6 +52,8 @@ pub struct Caller {
     producer: RefCell<Option<Rc<Producer>>>,
     /// By topic and group.
     queues: RefCell<HashMap<(String, String), Rc<Queue>>>,
+    /// For each leader, a permit for each fetch that may run at a time.
+    fetch_turns: RefCell<HashMap<i32, Rc<Semaphore>>>,
     misses: Cell<usize>,
 }
 
@@ -73,6 +76,7 @@ impl Caller {
             schemas: RefCell::default(),
             producer: RefCell::default(),
             queues: RefCell::default(),
+            fetch_turns: RefCell::default(),
             misses: Cell::default(),
         })
     }
@@ -132,6 +136,11 @@ impl Caller {
         let queue = self.queues.borrow_mut().entry((topic.to_owned(), group.to_owned())).or_default().clone();
         queue.is_used.set(true);
         queue
+    }
+
+    /// The permits for fetches from a leader, of which there are `count`.
+    pub fn fetch_turns(&self, leader: i32, count: usize) -> Rc<Semaphore> {
+        self.fetch_turns.borrow_mut().entry(leader).or_insert_with(|| Rc::new(Semaphore::new(count))).clone()
     }
 
     /// Frees what was not used since the last call.

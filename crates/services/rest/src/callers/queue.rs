@@ -1,7 +1,7 @@
 //! What the requests of one login to one queue share. All of it can be dropped at any time.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use klamm_client_core::{ClientFault, Cluster};
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
@@ -26,8 +26,8 @@ pub struct Queue {
 pub struct Watches {
     /// The connection to each leader, which serves no other request.
     pub connections: BTreeMap<i32, (Cluster, OwnedSemaphorePermit)>,
-    /// The leaders that have a fetch in `fetches`.
-    pub watched: BTreeSet<i32>,
+    /// The leaders that have a fetch in `fetches`, with its partitions.
+    pub watched: BTreeMap<i32, Vec<i32>>,
     /// Each returns its leader, and whether that has jobs.
     pub fetches: JoinSet<(i32, Result<bool, ClientFault>)>,
 }

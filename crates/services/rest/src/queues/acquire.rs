@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_base::Uuid;
-use klamm_client_core::{ClientFault, Topic};
+use klamm_client_core::{ClientFault, ErrorCode, Topic};
 use klamm_http::DepartureWatch;
 use klamm_wire::share::jobs::{JobAction, Lease, action};
 use klamm_wire::{ShareFetchRequest, ShareFetchResponse};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tracing::warn;
 
 use super::acquired::Acquired;
@@ -22,6 +22,8 @@ use crate::fault::{Fault, Result};
 
 /// Size after which a response gets no further job. This much memory is reserved for it.
 const RESPONSE_BYTES: u32 = 1 << 20;
+/// Maximum time for which a fetch waits behind the others of its login to the same leader.
+const TURN_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// What a client asks for.
 pub struct Wish<'a> {
@@ -84,6 +86,15 @@ impl Wish<'_> {
         partitions: &[i32],
         departure: &DepartureWatch,
     ) -> Result<Round> {
+        // Without this limit, the fetches for one slow leader or one throttled login would reserve all memory.
+        let turns = self.call.caller.fetch_turns(leader, self.call.context.fetches_max(RESPONSE_BYTES));
+        let Ok(_turn) = timeout(TURN_WAIT_MAX, turns.acquire()).await else {
+            let message = Some(format!("node {leader} has not answered the earlier fetches of this login"));
+            return Ok(Round::Failed(ClientFault::Refused { error: ErrorCode::RequestTimedOut, message }));
+        };
+        if self.call.caller.throttled_until.get().is_some_and(|until| until > Instant::now()) {
+            return Ok(Round::Again);
+        }
         let memory = self.call.context.reserve(RESPONSE_BYTES).await?;
         if departure.has_left().await {
             return Err(departed());
@@ -101,7 +112,7 @@ impl Wish<'_> {
         let Delivery { body, delivered, mut others } = self.delivery(topic, holder, response);
         let has_left = !delivered.is_empty() && departure.has_left().await;
         if has_left {
-            others.extend(delivered.iter().map(|(partition, offset)| (*partition, unlock(*offset))));
+            others.extend(delivered.iter().map(|(partition, offset)| (*partition, unlock(holder, *offset))));
         }
         if !others.is_empty() {
             // If that fails, the locks expire, and the next fetch gets these offsets again.
@@ -158,7 +169,7 @@ impl Wish<'_> {
             for (record, deliveries) in jobs {
                 let offset = record.offset;
                 if body.len() >= RESPONSE_BYTES as usize || delivered.len() >= self.jobs_max as usize {
-                    others.push((partition, unlock(offset)));
+                    others.push((partition, unlock(holder, offset)));
                     continue;
                 }
                 let receipt = Receipt { topic_id: topic.id, partition, offset, holder };
@@ -182,8 +193,9 @@ impl Wish<'_> {
 }
 
 /// Gives back a job that no worker has seen. Unlike a release, this does not count as a delivery.
-fn unlock(offset: i64) -> JobAction {
-    JobAction { offset, kind: action::UNLOCK, holder: String::new(), ms: -1 }
+/// The holder keeps a repeated action from ending the lock of another worker.
+fn unlock(holder: Uuid, offset: i64) -> JobAction {
+    JobAction { offset, kind: action::UNLOCK, holder: holder.to_string(), ms: -1 }
 }
 
 /// Only a client that has closed just its sending half can read this.

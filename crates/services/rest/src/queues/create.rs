@@ -2,20 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
 use klamm_client_core::admin::topics::create_topics;
 use klamm_client_core::{ClientFault, ErrorCode, Topic};
 use klamm_config::Properties;
 use klamm_http::{Response, Status};
-use klamm_wire::DescribeConfigsRequest;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
-use klamm_wire::describe_configs::DescribeConfigsResource;
 use serde_json::json;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
-use super::{OFFSET_RESET, RETRY_PAUSE, SCHEDULE, group_of, lease, subscription};
+use super::spreading::{SPREADING_TIME_MAX, wait_for_settings};
+use super::{OFFSET_RESET, SCHEDULE, group_of, subscription};
 use crate::call::{Call, json_response};
 use crate::fault::{Fault, Kind, Result};
 use crate::json::{Json, excerpt};
@@ -24,8 +22,6 @@ pub const FIELDS: &[&str] = &["partitions", "dead_letter_topic", "settings", "to
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 /// Without these, a group would skip the waiting jobs, and ignore the times of the others.
 const DEFAULTS: [(&str, &str); 2] = [(OFFSET_RESET, "earliest"), (SCHEDULE, "true")];
-/// Maximum time until the nodes know a new topic or setting.
-const SPREADING_TIME_MAX: Duration = Duration::from_secs(15);
 
 pub async fn create(call: &Call<'_>) -> Result<Response> {
     let group = group_of(call)?;
@@ -36,19 +32,27 @@ pub async fn create(call: &Call<'_>) -> Result<Response> {
     let given = fields.read("settings", properties)?.unwrap_or_default();
     let settings = group_changes(call, given, dead_letter_topic.as_deref())?;
     // Checked first, so that a wrong setting leaves no topic behind.
-    alter(call, ResourceType::Group, group, &settings, true).await?;
+    alter(call, ResourceType::Group, group, &settings, true).await.map_err(with_lock_advice)?;
     let topic = ensure_topic(call, call.parameter("topic"), partitions, &topic_settings).await?;
     if let Some(name) = &dead_letter_topic {
         let takes_letters = [("errors.deadletterqueue.group.enable".to_owned(), "true".to_owned())];
         ensure_topic(call, name, None, &Properties::from_iter(takes_letters)).await?;
     }
     alter(call, ResourceType::Group, group, &settings, false).await?;
-    for leader in lease::by_leader(&topic).into_keys() {
-        wait_for_settings(call, leader, &settings).await?;
-    }
+    wait_for_settings(call, group, &settings).await?;
     subscription::subscribe(call, group).await?;
     let body = json!({"topic": topic.name, "group": group, "partitions": topic.partitions.len()});
     Ok(json_response(Status::Ok, &body))
+}
+
+/// Kafka's setting for the time of locks has narrow bounds.
+fn with_lock_advice(mut fault: Fault) -> Fault {
+    if fault.kind == Kind::Invalid && fault.message.contains("record.lock.duration.ms") {
+        let cause = fault.message.trim_end_matches('.');
+        fault.message =
+            format!("{cause}; for locks of up to seven days, set klamm.share.lock.duration.ms instead");
+    }
+    fault
 }
 
 /// Reads an object of settings, whose values may also be numbers or booleans.
@@ -69,15 +73,23 @@ fn group_changes(
     mut given: Properties,
     dead_letter_topic: Option<&str>,
 ) -> Result<Properties> {
+    let group = call.parameter("group");
+    let present = call.context.options.node.group_settings(group);
     let mut defaults = DEFAULTS.to_vec();
     if let Some(name) = dead_letter_topic {
         check_dead_letter_topic(call, name)?;
         if given.insert(DEAD_LETTER_TOPIC.to_owned(), name.to_owned()).is_some() {
             return Err(Fault::invalid(format!("give either dead_letter_topic or {DEAD_LETTER_TOPIC}")));
         }
+        if let Some(other) = present.get(DEAD_LETTER_TOPIC).filter(|it| !["", name].contains(&it.trim())) {
+            let message = format!(
+                "group {group} has the dead-letter topic {other}, which belongs to the group and serves all its topics; \
+                 to change it for all of them, give {DEAD_LETTER_TOPIC} in settings"
+            );
+            return Err(Fault::new(Kind::Conflict, message));
+        }
         defaults.push(("errors.deadletterqueue.copy.record.enable", "true"));
     }
-    let present = call.context.options.node.group_settings(call.parameter("group"));
     for (name, value) in defaults.into_iter().filter(|(name, _)| !present.contains_key(*name)) {
         given.entry(name.to_owned()).or_insert_with(|| value.to_owned());
     }
@@ -141,8 +153,11 @@ async fn ensure_topic(
     };
     let count = topic.partitions.len();
     if let Some(wanted) = partitions.filter(|wanted| *wanted as usize != count) {
-        let message =
-            format!("topic {name} exists with {count} partitions, not {wanted}; klamm topic can add some");
+        let advice = match wanted as usize > count {
+            true => "klamm topic can add some",
+            false => "partitions cannot be removed, so leave out the field partitions or use another topic",
+        };
+        let message = format!("topic {name} exists with {count} partitions, not {wanted}; {advice}");
         return Err(Fault::new(Kind::Conflict, message));
     }
     if !is_new {
@@ -174,35 +189,4 @@ async fn create_topic(
         Some(Err(fault)) => Err(Fault::from(fault).context(format!("cannot create topic {name}"))),
         _ => Ok(true),
     }
-}
-
-/// A leader that does not have the [`DEFAULTS`] yet would choose the wrong start, or deliver a job early.
-async fn wait_for_settings(call: &Call<'_>, leader: i32, settings: &Properties) -> Result<()> {
-    let wanted = Vec::from_iter(DEFAULTS.iter().filter_map(|(name, _)| settings.get_key_value(*name)));
-    if wanted.is_empty() {
-        return Ok(());
-    }
-    let resource = DescribeConfigsResource {
-        resource_type: ResourceType::Group as i8,
-        resource_name: call.parameter("group").to_owned(),
-        configuration_keys: Some(wanted.iter().map(|(name, _)| (*name).clone()).collect()),
-    };
-    let request = DescribeConfigsRequest { resources: vec![resource], ..DescribeConfigsRequest::default() };
-    let start = Instant::now();
-    while start.elapsed() < SPREADING_TIME_MAX {
-        let response = call.caller.cluster.send_to_node(leader, &request).await?;
-        let is_present = |(name, value): &(&String, &String)| {
-            let found =
-                response.results.iter().flat_map(|result| &result.configs).find(|it| it.name == **name);
-            found.and_then(|it| it.value.as_ref()).is_some_and(|it| it.eq_ignore_ascii_case(value.trim()))
-        };
-        if wanted.iter().all(is_present) {
-            return Ok(());
-        }
-        sleep(RETRY_PAUSE).await;
-    }
-    Err(Fault::new(
-        Kind::Unavailable,
-        format!("node {leader} has not got the settings of the group; try again"),
-    ))
 }

@@ -5,6 +5,7 @@
 //! - `job`: jobs as JSON; `receipt`: the text that stands for a lock; `results`: the response to a batch
 //! - `lease`: fetches; `acquire`: locks jobs; `acquired`: finds their records; `waiting`: waits for jobs
 //! - `actions`: changes locked jobs; `subscription`: makes the group know the topic
+//! - `promises`: refuses delays that would not be kept; `spreading`: waits until the leaders have the group's settings
 
 mod acquire;
 mod acquired;
@@ -12,11 +13,13 @@ mod actions;
 pub mod create;
 pub mod job;
 mod lease;
+mod promises;
 mod receipt;
 pub mod receive;
 mod results;
 pub mod send;
 pub mod settle;
+mod spreading;
 mod subscription;
 mod waiting;
 
@@ -36,6 +39,8 @@ const LOCK_MIN_MS: i32 = 1000;
 const GROUP_BYTES_MAX: usize = 1024;
 /// Pause before a request to a broker is repeated.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// Time in which a node learns of settings that were changed at another one.
+const NEW_SETTINGS_TIME: Duration = Duration::from_secs(1);
 
 fn group_of<'a>(call: &'a Call<'_>) -> Result<&'a str> {
     match call.parameter("group") {

@@ -1,18 +1,15 @@
 //! Writes jobs to the topic of a queue. A time that the group would not keep is refused.
 
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use klamm_client_core::runtime::now_ms;
 use klamm_http::Response;
-use klamm_settings::QueueConfig;
 use klamm_wire::share::jobs::NEVER_MS;
-use tokio::time::{Instant, sleep};
 
 use super::job::{self, Format};
-use super::{RETRY_PAUSE, SCHEDULE, group_of, results, topic_of};
+use super::{group_of, promises, results, topic_of};
 use crate::call::Call;
-use crate::fault::{Fault, Kind, Result};
+use crate::fault::{Fault, Result};
 use crate::json::{Fields, Json, missing};
 use crate::producing::{Draft, produce};
 
@@ -20,8 +17,6 @@ pub const FIELDS: &[&str] = &["jobs", "format"];
 const DELIVER_AT: &str = "klamm.deliver.at";
 /// The times of jobs, from the year 2001 on. A smaller number is most likely one of seconds.
 const TIMES_MS: RangeInclusive<i64> = 1_000_000_000_000..=NEVER_MS - 1;
-/// Time in which a node learns of settings that were changed at another one.
-const NEW_SETTINGS_TIME: Duration = Duration::from_secs(1);
 
 pub async fn send(call: &Call<'_>) -> Result<Response> {
     let group = group_of(call)?;
@@ -36,13 +31,7 @@ pub async fn send(call: &Call<'_>) -> Result<Response> {
     });
     let drafts = drafts?.ok_or_else(|| missing("jobs"))?;
     let topic = topic_of(call).await?;
-    let start = Instant::now();
-    while let Some(cause) = broken_promise(call, group, longest_delay_ms) {
-        if start.elapsed() >= NEW_SETTINGS_TIME {
-            return Err(Fault::new(Kind::Conflict, format!("no job was sent: {cause}")));
-        }
-        sleep(RETRY_PAUSE).await;
-    }
+    promises::check_send(call, group, longest_delay_ms).await?;
     let delivered = produce(call, &topic.name, &drafts).await?.into_iter();
     let described = delivered
         .map(|result| result.map(|it| format!(",\"partition\":{},\"offset\":{}", it.partition, it.offset)));
@@ -54,9 +43,9 @@ fn new_job(json: Json<'_>, format: Format, now_ms: i64) -> Result<(Draft, Option
     let fields = Fields::of(json, job::FIELDS)?;
     fields.at_most_one("delay_ms", "deliver_at_ms")?;
     let mut draft = job::draft(&fields, format)?;
-    let delay_ms = fields.integer("delay_ms", 0..=TIMES_MS.end() - now_ms)?;
+    let delay_ms = fields.read("delay_ms", |json| delay_of(json, now_ms))?;
     let after_delay = delay_ms.filter(|delay_ms| *delay_ms > 0).map(|delay_ms| now_ms + delay_ms);
-    let time_ms = fields.integer("deliver_at_ms", TIMES_MS)?.or(after_delay);
+    let time_ms = fields.read("deliver_at_ms", time_of)?.or(after_delay);
     let own_headers: Vec<_> =
         draft.headers.iter().filter(|(name, _)| name == DELIVER_AT.as_bytes()).collect();
     match (time_ms, own_headers.as_slice()) {
@@ -75,33 +64,30 @@ fn new_job(json: Json<'_>, format: Format, now_ms: i64) -> Result<(Draft, Option
     }
 }
 
+/// The settings of the group and the topic decide how long a delay may be, so no maximum is named here.
+fn delay_of(json: Json<'_>, now_ms: i64) -> Result<i64> {
+    match json.as_str().parse::<i64>() {
+        Ok(delay_ms) if delay_ms > TIMES_MS.end() - now_ms => {
+            Err(Fault::invalid("it is too long for any queue"))
+        }
+        Ok(delay_ms @ 0..) => Ok(delay_ms),
+        _ => Err(Fault::invalid("it must be an integer of milliseconds, 0 or more")),
+    }
+}
+
+fn time_of(json: Json<'_>) -> Result<i64> {
+    let rule = "it must be an integer of milliseconds since 1970";
+    let looks_like_seconds = |number: f64| (1e9..1e12).contains(&number);
+    match json.as_str().parse::<i64>() {
+        Ok(time_ms) if TIMES_MS.contains(&time_ms) => Ok(time_ms),
+        _ if json.as_str().parse().is_ok_and(looks_like_seconds) => {
+            Err(Fault::invalid(format!("{rule}, but looks like seconds; multiply it by 1000")))
+        }
+        _ => Err(Fault::invalid(format!("{rule}, from {} to {}", TIMES_MS.start(), TIMES_MS.end()))),
+    }
+}
+
 fn time_of_header(value: &[u8]) -> Option<i64> {
     let digits = str::from_utf8(value).ok().filter(|_| value.iter().all(u8::is_ascii_digit))?;
     digits.parse().ok().filter(|time_ms| TIMES_MS.contains(time_ms))
-}
-
-/// Why a job with this delay would run early, or never. The node is asked, because a sender needs no right on the group.
-fn broken_promise(call: &Call<'_>, group: &str, delay_ms: i64) -> Option<String> {
-    if delay_ms == 0 {
-        return None;
-    }
-    let node = &call.context.options.node;
-    let topic = call.parameter("topic");
-    let Some(queue) = QueueConfig::of_group(&node.group_settings(group)).filter(|it| it.has_schedule) else {
-        return Some(format!(
-            "group {group} would deliver a job before its time; create the queue with PUT, or set {SCHEDULE}=true for \
-             the group"
-        ));
-    };
-    if delay_ms > queue.delay_max_ms {
-        let limit = queue.delay_max_ms;
-        return Some(format!(
-            "a job would wait {delay_ms} ms, but group {group} has klamm.share.delay.max.ms={limit}"
-        ));
-    }
-    let retention_ms = node.retention_ms(topic).filter(|retention_ms| delay_ms >= *retention_ms)?;
-    Some(format!(
-        "a job would wait {delay_ms} ms, but topic {topic} deletes it after retention.ms={retention_ms}; raise that in \
-         topic_settings of PUT"
-    ))
 }

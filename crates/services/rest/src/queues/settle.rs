@@ -6,7 +6,7 @@ use klamm_wire::share::jobs::{JobAction, LOCK_MAX_MS, action, outcome};
 
 use super::actions::{self, ACTIONS_MAX, Outcome};
 use super::receipt::Receipt;
-use super::{LOCK_MIN_MS, explained, group_of, lease, no_queue, results, topic_of};
+use super::{LOCK_MIN_MS, explained, group_of, lease, no_queue, promises, results, topic_of};
 use crate::call::Call;
 use crate::fault::{Fault, Kind, Result};
 use crate::json::{Fields, Json, missing};
@@ -25,7 +25,13 @@ pub async fn reject(call: &Call<'_>) -> Result<Response> {
 
 pub async fn release(call: &Call<'_>) -> Result<Response> {
     let fields = call.fields(RELEASE_FIELDS)?;
-    settle(call, &fields, action::RELEASE, fields.integer("delay_ms", 0..=LOCK_MAX_MS)?).await
+    let delay_ms = fields.integer("delay_ms", 0..=LOCK_MAX_MS)?;
+    if let Some(delay_ms) = delay_ms {
+        // Only a user who may see the topic learns its retention.
+        topic_of(call).await?;
+        promises::check_release(call, i64::from(delay_ms)).await?;
+    }
+    settle(call, &fields, action::RELEASE, delay_ms).await
 }
 
 pub async fn extend(call: &Call<'_>) -> Result<Response> {

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use klamm_client_core::admin::share_groups::share_offsets;
 use klamm_client_core::{ClientFault, CoordinatorType, ErrorCode, Topic};
+use klamm_config::Properties;
 use klamm_wire::ShareGroupHeartbeatRequest;
 use tokio::time::{Instant, sleep};
 
+use super::spreading::wait_for_settings;
 use super::{OFFSET_RESET, RETRY_PAUSE, explained, lease, no_queue, topic_of};
 use crate::call::Call;
 use crate::callers::Queue;
@@ -28,6 +30,7 @@ pub async fn subscribe_reader(call: &Call<'_>, group: &str, queue: &Queue) -> Re
     if !has_start && !has_read(call, group, topic).await? {
         return Err(no_queue(call, &format!("group {group} does not read topic {topic} yet")));
     }
+    wait_for_settings(call, group, &Properties::new()).await?;
     subscribe(call, group).await?;
     queue.needs_subscription.set(false);
     Ok(())

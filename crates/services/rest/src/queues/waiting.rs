@@ -3,14 +3,14 @@
 use klamm_client_core::{ClientFault, Cluster};
 use klamm_settings::RestSettings;
 use klamm_wire::ShareFetchRequest;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{RETRY_PAUSE, lease, topic_of};
 use crate::call::Call;
 use crate::callers::Watches;
 use crate::fault::{Fault, Kind, Result};
 
-/// Maximum time for which one fetch waits. The next one has the partitions that the leader has got meanwhile.
+/// Maximum time for which one fetch waits. The leaders are looked up again then.
 const FETCH_WAIT_MS: i32 = 5000;
 
 /// Returns when an attempt to lock jobs is worthwhile. That attempt also reports any fault. Can be cancelled.
@@ -18,15 +18,17 @@ pub async fn until_worthwhile(call: &Call<'_>, group: &str, watches: &mut Watche
     loop {
         let topic = topic_of(call).await?;
         let leaders = lease::by_leader(&topic);
-        watches
-            .connections
-            .retain(|leader, _| leaders.contains_key(leader) || watches.watched.contains(leader));
+        if watches.watched.iter().any(|(leader, partitions)| leaders.get(leader) != Some(partitions)) {
+            // The connections are replaced too, because a new fetch would wait behind the old one.
+            *watches = Watches::default();
+        }
+        watches.connections.retain(|leader, _| leaders.contains_key(leader));
         for (leader, partitions) in leaders {
-            if !watches.watched.contains(&leader) {
+            if !watches.watched.contains_key(&leader) {
                 let cluster = connection(call, watches, leader)?;
                 let request = lease::waiting_request(group, &topic, &partitions, FETCH_WAIT_MS);
                 watches.fetches.spawn(async move { (leader, has_jobs(&cluster, leader, &request).await) });
-                watches.watched.insert(leader);
+                watches.watched.insert(leader, partitions);
             }
         }
         let Some(Ok((leader, result))) = watches.fetches.join_next().await else {
@@ -63,7 +65,12 @@ async fn has_jobs(
     leader: i32,
     request: &ShareFetchRequest,
 ) -> std::result::Result<bool, ClientFault> {
+    let start = Instant::now();
     let response = lease::fetch(cluster, leader, request).await?;
+    if !response.klamm_has_records {
+        // A leader that ends each wait at once must not cause a busy loop.
+        sleep_until(start + RETRY_PAUSE).await;
+    }
     let fault = lease::partition_faults(&response).next().filter(|_| !response.klamm_has_records);
     fault.map_or(Ok(response.klamm_has_records), Err)
 }

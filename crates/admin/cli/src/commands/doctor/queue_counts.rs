@@ -1,6 +1,7 @@
 //! Share groups: what the leaders' counts say about jobs that are late, stuck or lost.
 
 use klamm_base::TopicPartition;
+use klamm_operations::groups::queue::{UNREADABLE, obstacle};
 use klamm_wire::describe_share_group_offsets::{ShareBacklog, ShareRecordCounts};
 
 use super::check::Check;
@@ -17,10 +18,10 @@ pub fn examine(name: &str, id: &str, partition: &TopicPartition, counts: &ShareR
         (
             !limit.is_empty(),
             format!(
-                "{partition} is blocked for {id} by the limit on {limit}; offset {offset} is the oldest unfinished one"
+                "{partition} is blocked for {id} by {}; offset {offset} is the oldest unfinished one",
+                obstacle(limit)
             ),
-            "Later records are late, not lost. Let the consumers finish the oldest records, cancel jobs with \
-             `klamm group cancel`, or raise the setting.",
+            remedy_for_block(limit),
         ),
         (
             *expired > 0,
@@ -60,4 +61,13 @@ pub fn examine(name: &str, id: &str, partition: &TopicPartition, counts: &ShareR
     ];
     let present = findings.into_iter().filter(|(is_present, ..)| *is_present);
     present.map(|(_, evidence, remedy)| Check::warning(name, evidence, remedy)).collect()
+}
+
+fn remedy_for_block(limit: &str) -> &'static str {
+    if limit == UNREADABLE {
+        return "A batch is damaged, or the disk or the remote store fails; no setting helps. Look for the cause in the \
+                log of the partition's leader. Repair the store, or make an intact replica the leader.";
+    }
+    "Later records are late, not lost. Let the consumers finish the oldest records, cancel jobs with \
+     `klamm group cancel`, or raise the setting."
 }

@@ -124,7 +124,7 @@ struct Words {
 fn words(action: Action) -> Words {
     match action {
         Action::Cancel => Words { question: "Cancel the jobs?", applied: "Cancelled", tried: "Would cancel" },
-        Action::RunNow => Words { question: "Run the jobs now?", applied: "Started", tried: "Would start" },
+        Action::RunNow => Words { question: "Run the jobs now?", applied: "Made", tried: "Would make" },
         Action::Unlock => Words { question: "End the locks?", applied: "Unlocked", tried: "Would unlock" },
     }
 }
@@ -152,7 +152,8 @@ fn show_changed(page: &mut Page, action: Action, changed: &ChangedJobs) {
     if !changed.jobs.is_empty() {
         page.gap();
     }
-    page.line(format_args!("{verb} {} of group {}.", count(changed.changed, "job"), changed.group));
+    let state = if action == Action::RunNow { " due" } else { "" };
+    page.line(format_args!("{verb} {} of group {}{state}.", count(changed.changed, "job"), changed.group));
     if action == Action::Unlock && changed.changed > 0 {
         page.warn("a worker that has one of these jobs is not stopped, so the job may run twice");
     }

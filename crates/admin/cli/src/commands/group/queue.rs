@@ -1,7 +1,7 @@
 //! `klamm group describe` for a share group: its partitions and their records.
 
 use klamm_operations::groups::group::{Group, GroupPartition};
-use klamm_operations::groups::queue::{Backlog, RecordCounts};
+use klamm_operations::groups::queue::{Backlog, RecordCounts, obstacle};
 
 use crate::output::units::{count, millis};
 use crate::output::{Cell, Page, Tone};
@@ -60,10 +60,10 @@ pub fn partitions(page: &mut Page, group: &Group) {
     for (topic, at) in rows {
         if let Some(blocked) = &at.blocked {
             let partition = at.partition;
-            let limit = &blocked.limit;
+            let obstacle = obstacle(&blocked.limit);
             let offset = blocked.offset;
             page.warn(format_args!(
-                "{topic}-{partition} is blocked by the limit on {limit}; offset {offset} is the oldest unfinished one"
+                "{topic}-{partition} is blocked by {obstacle}; offset {offset} is the oldest unfinished one"
             ));
         }
     }

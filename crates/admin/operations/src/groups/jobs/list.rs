@@ -18,6 +18,7 @@ use serde::Serialize;
 use super::{JobId, JobState};
 use crate::brokers::ask::Missing;
 use crate::groups::group::TopicPartitions;
+use crate::groups::queue::obstacle;
 use crate::{Fault, FaultKind, LocalBoxFuture, Result};
 
 /// Maximum number of jobs in a response, for all partitions together.
@@ -182,7 +183,7 @@ fn jobs_of(mut partition: SharePartition) -> (Vec<jobs::Job>, Option<Fault>) {
     let fault = (!limit.is_empty()).then(|| {
         Fault::new(
             FaultKind::Unavailable,
-            format!("the leader does not read further because of the limit on {limit}"),
+            format!("the leader does not read further because of {}", obstacle(limit)),
         )
     });
     (counts.jobs, fault)
