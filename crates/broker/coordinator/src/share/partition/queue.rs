@@ -16,6 +16,9 @@ use crate::share::sorted::Keyed;
 /// record is for those of them that fail, and so need a range of their own.
 pub(super) const RANGES_MAX: i64 = 50_000;
 
+/// The records of a longer run are read together, so copying them in advance saves nothing.
+const SHORT_RUN_MAX: i64 = 16;
+
 /// The search for a run that fills a gap. It continues where it has ended, because it may pass a million runs.
 #[derive(Debug, Default)]
 pub(super) struct GapSearch {
@@ -69,6 +72,17 @@ impl SharePartition {
             taken += part_size;
         }
         joined(acquired)
+    }
+
+    /// The due times and offsets of the next records that were never delivered, from the time and the offset in `from`
+    /// up to the time `until_ms`. Returns at most `count`, and none that is part of a long run.
+    pub fn next_due(&self, from: (i64, i64), until_ms: i64, count: usize) -> Vec<(i64, i64)> {
+        let Some(index) = &self.index else { return Vec::new() };
+        let runs = index.new.iter_from(from).take(count).take_while(|run| run.due_ms() <= until_ms);
+        let short = runs.filter(|run| run.last() - run.first() < SHORT_RUN_MAX);
+        let records =
+            short.flat_map(|run| (run.first()..=run.last()).map(move |offset| (run.due_ms(), offset)));
+        records.take(count).collect()
     }
 
     /// Number of records that may be delivered for the first time, wherever they are.

@@ -2,8 +2,8 @@
 //! `SharePartitionManager`).
 //!
 //! The crate `coordinator` decides about records. This module has the locks, the waiting requests and the
-//! timers, and `api/share/leader` does the work that takes time. Locks are nested only in this order: a share
-//! partition, the agenda.
+//! timers, and `api/share/leader` does the work that takes time. Locks are nested only in this order: the upcoming
+//! records of a share partition, its state, the agenda.
 
 mod leader_share;
 mod metrics;

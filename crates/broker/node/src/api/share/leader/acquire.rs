@@ -171,7 +171,7 @@ impl Acquiring<'_> {
             read: self.read(first, last),
             acquired: acquired.clone(),
             limits: replicas.batch_limits.for_reading(),
-            schedule: self.config.queue.filter(|queue| queue.has_schedule),
+            has_schedule: self.config.queue.is_some_and(|queue| queue.has_schedule),
             now_ms: replicas.common.host.clock.wall_ms(),
         };
         let found = copying::find(self.partition, copying).await;

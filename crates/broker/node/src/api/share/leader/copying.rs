@@ -4,23 +4,23 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::ErrorCode;
-use klamm_coordinator::share::partition::{Acquired, Horizon, due_time};
+use klamm_coordinator::share::partition::Acquired;
 use klamm_records::compact::select;
-use klamm_records::{BatchBuilder, BatchOptions, BatchView, Header, Limits, Record, Scratch};
-use klamm_settings::QueueConfig;
+use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, BatchView, Header, Limits, Record, Scratch};
 
 use super::on_reader_thread;
 use super::reading::{Found, Payload, gaps, spans, within};
-use super::scan::{deliver_at, each_record};
+use super::scan::each_record;
 use super::spans::{Span, SpanRead};
 use crate::partitions::Partition;
 use crate::partitions::shares::LeaderShare;
 
-/// A read keeps one in this many records of its batch for the next responses, if they are due within this time.
-const UPCOMING_PART: usize = 32;
+/// Records are planned if they are due within this time, and at most this many at once, because the index is locked
+/// meanwhile.
 const UPCOMING_MS: i64 = 60_000;
+const PLANNED_AT_ONCE_MAX: usize = 20_000;
 /// Smaller batches cost less to read again.
-const UPCOMING_OFFSETS_MIN: i64 = 256;
+const UPCOMING_OFFSETS_MIN: i64 = 64;
 
 /// What a reader thread needs to copy the records of one response.
 pub(super) struct Copying {
@@ -29,8 +29,7 @@ pub(super) struct Copying {
     pub read: SpanRead,
     pub acquired: Vec<Acquired>,
     pub limits: Limits,
-    /// The settings of a group with a schedule.
-    pub schedule: Option<QueueConfig>,
+    pub has_schedule: bool,
     pub now_ms: i64,
 }
 
@@ -113,85 +112,83 @@ impl Copying {
         let Some(batch) = BatchView::parse(&stored).ok().filter(|_| is_sparse || must_copy) else {
             return Ok(part);
         };
-        // The copy gets a new checksum, so the consumer could not notice damage.
-        batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
-        let (copy, absent) =
-            select(&batch, &offsets, &self.limits, scratch).map_err(|_| ErrorCode::CorruptMessage)?;
+        let planned = self.planned_in(span, &batch, &offsets);
+        let (copy, absent) = if planned.is_empty() {
+            // The copy gets a new checksum, so the consumer could not notice damage.
+            batch.check_crc().map_err(|_| ErrorCode::CorruptMessage)?;
+            let selected = select(&batch, &offsets, &self.limits, scratch);
+            let (copy, absent) = selected.map_err(|_| ErrorCode::CorruptMessage)?;
+            (copy.unwrap_or_default(), absent)
+        } else {
+            self.split(span, &batch, &offsets, &planned, scratch)?
+        };
         part.missing.extend(absent.into_iter().map(|offset| (offset, offset)));
         // The copy is not compressed, so it may be larger than the whole batch.
-        let copy = copy.unwrap_or_default();
         if must_copy || copy.len() < stored.len() {
             part.bytes = copy;
         }
-        self.keep_upcoming(span, &batch, &offsets, scratch)?;
         Ok(part)
     }
 
-    /// Keeps the records of a batch that are due next after those with the ascending `offsets`.
-    fn keep_upcoming(
-        &self,
-        span: &Span,
-        batch: &BatchView<'_>,
-        offsets: &[i64],
-        scratch: &mut Scratch,
-    ) -> Result<(), ErrorCode> {
-        let Some(config) = self.schedule.filter(|_| span.last - span.first >= UPCOMING_OFFSETS_MIN) else {
-            return Ok(());
-        };
+    /// Extends the plan of upcoming records, and returns the ascending offsets of a batch that it lacks. The acquired
+    /// `offsets` leave the plan.
+    fn planned_in(&self, span: &Span, batch: &BatchView<'_>, offsets: &[i64]) -> Vec<i64> {
+        if !self.has_schedule || span.last - span.first < UPCOMING_OFFSETS_MIN {
+            return Vec::new();
+        }
+        let records = batch.header().record_count.max(1).unsigned_abs() as usize;
         let mut upcoming = self.share.upcoming.lock();
+        let copy_bytes = upcoming.copy_bytes.unwrap_or(BatchHeader::SIZE + batch.payload().len() / records);
+        let room = upcoming.room(copy_bytes).min(PLANNED_AT_ONCE_MAX);
+        let mut leader = self.share.state.lock();
+        let next = leader
+            .active()
+            .map(|partition| partition.next_due(upcoming.next, self.now_ms + UPCOMING_MS, room));
+        drop(leader);
+        for (due_ms, offset) in next.unwrap_or_default() {
+            upcoming.plan(offset, due_ms, copy_bytes);
+        }
         for offset in offsets {
             upcoming.take(*offset);
         }
-        if !upcoming.has_room() {
-            return Ok(());
-        }
-        drop(upcoming);
-        let wanted = self.next_due(&config, span, batch, offsets, scratch)?;
-        if wanted.is_empty() {
-            return Ok(());
-        }
-        let mut own_scratch = Scratch::default();
-        each_record(span, batch.bytes(), &self.limits, scratch, &mut |record| {
-            let Ok(place) = wanted.binary_search_by_key(&record.offset, |(_, offset)| *offset) else {
-                return;
-            };
-            if let Some(copy) = batch_of(record, batch, &mut own_scratch) {
-                self.share.upcoming.lock().insert(record.offset, wanted[place].0, &copy);
-            }
-        })
+        upcoming.wanted(span.first, span.last).collect()
     }
 
-    /// The times and offsets of those records, in the order of the offsets.
-    fn next_due(
+    /// Gives each of the acquired `offsets` and of the `planned` ones a batch of its own. Keeps those of the planned
+    /// records. Returns those of the acquired ones, and the acquired offsets that have no record.
+    fn split(
         &self,
-        config: &QueueConfig,
         span: &Span,
         batch: &BatchView<'_>,
         offsets: &[i64],
+        planned: &[i64],
         scratch: &mut Scratch,
-    ) -> Result<Vec<(i64, i64)>, ErrorCode> {
-        let horizon = Horizon { now_ms: self.now_ms, retention_ms: None };
-        let mut times = Vec::new();
-        // Records are delivered in the order of their times and offsets, so those before this one have had their turn.
-        let mut latest_acquired = None;
+    ) -> Result<(Bytes, Vec<i64>), ErrorCode> {
+        let mut wanted = [offsets, planned].concat();
+        wanted.sort_unstable();
+        let mut wanted = wanted.into_iter().peekable();
+        let mut copies = Vec::new();
+        let mut own_scratch = Scratch::default();
         each_record(span, batch.bytes(), &self.limits, scratch, &mut |record| {
-            let Some(due_ms) = due_time(config, record.timestamp, deliver_at(record), horizon).at_ms else {
-                return;
-            };
-            if offsets.binary_search(&record.offset).is_ok() {
-                latest_acquired = latest_acquired.max(Some((due_ms, record.offset)));
+            while let Some(offset) = wanted.next_if(|offset| *offset <= record.offset) {
+                if offset == record.offset {
+                    copies.push((offset, batch_of(record, batch, &mut own_scratch)));
+                }
             }
-            times.push((due_ms, record.offset));
         })?;
-        let Some(latest_acquired) = latest_acquired else { return Ok(Vec::new()) };
-        let count = times.len() / UPCOMING_PART;
-        times.retain(|time| *time > latest_acquired && time.0 <= self.now_ms + UPCOMING_MS);
-        if times.len() > count {
-            times.select_nth_unstable(count);
-            times.truncate(count);
+        let is_absent = |offset: &i64| copies.binary_search_by_key(offset, |(found, _)| *found).is_err();
+        let absent = offsets.iter().copied().filter(is_absent).collect();
+        let mut acquired = Vec::new();
+        let mut upcoming = self.share.upcoming.lock();
+        for (offset, copy) in copies {
+            let copy = copy.ok_or(ErrorCode::CorruptMessage)?;
+            if offsets.binary_search(&offset).is_ok() {
+                acquired.extend_from_slice(&copy);
+            } else {
+                upcoming.keep(offset, &copy);
+            }
         }
-        times.sort_unstable_by_key(|(_, offset)| *offset);
-        Ok(times)
+        Ok((acquired.into(), absent))
     }
 }
 

@@ -18,8 +18,6 @@ use crate::partitions::shares::{LeaderShare, Oldest, Round};
 /// Minimum time between two log lines about new trouble of a share partition, and about a limit that lasts.
 const REPORT_PAUSE_MS: i64 = 10_000;
 const LIMIT_REPORT_PAUSE_MS: i64 = 300_000;
-/// The time after which a copy of a due record that no consumer has taken is removed.
-const UPCOMING_KEPT_MS: i64 = 10_000;
 
 pub fn run(replicas: &Arc<ReplicaManager>, round: Round, now: Now) {
     let detached = replicas.shares.sessions.lock().of_connection(DETACHED);
@@ -36,7 +34,7 @@ pub fn run(replicas: &Arc<ReplicaManager>, round: Round, now: Now) {
         follow(replicas, &share, &partition, round, now);
         report(replicas, &share, now);
         if round.is_thorough {
-            share.upcoming.lock().remove_due_before(now.wall_ms - UPCOMING_KEPT_MS);
+            share.upcoming.lock().prune();
             storage::begin_comparison(replicas, &share);
         }
     }

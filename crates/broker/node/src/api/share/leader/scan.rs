@@ -126,7 +126,7 @@ fn read(
 }
 
 /// The value of the last header with the time of a record.
-pub(super) fn deliver_at<'a>(record: &Record<'a>) -> Option<&'a [u8]> {
+fn deliver_at<'a>(record: &Record<'a>) -> Option<&'a [u8]> {
     let header = record.headers.iter().filter(|header| header.key == DELIVER_AT).last()?;
     Some(header.value.unwrap_or_default())
 }
