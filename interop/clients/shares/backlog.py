@@ -20,7 +20,7 @@ from wait import wait_for
 SCHEDULED = {"share.auto.offset.reset": "earliest", "klamm.share.schedule.enable": "true"}
 JOBS, WAITING = 10_000_000, 100_000
 # The first job is due when all are written and read ahead, and the last one this much later.
-LEAD_MS, SPREAD_MS = 100_000, 400_000
+LEAD_MS, SPREAD_MS = 100_000, 800_000
 
 
 def now_ms() -> int:

@@ -131,7 +131,7 @@ impl<'a> Search<'a> {
         let mut jobs = Vec::new();
         let mut seen = BTreeSet::new();
         while jobs.len() <= limit
-            && let Some(mut page) = pages.next().await?
+            && let Some(mut page) = pages.next_page().await?
         {
             self.reading.check_time(self.began)?;
             page.retain(|job| self.chooser.has_place(&job.id.topic_partition(), job.id.offset));

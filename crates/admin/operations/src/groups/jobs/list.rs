@@ -84,7 +84,7 @@ impl JobPages {
     ///
     /// # Errors
     /// The coordinator does not respond, or refuses the request.
-    pub fn next(&mut self) -> LocalBoxFuture<'_, Result<Option<Vec<Job>>>> {
+    pub fn next_page(&mut self) -> LocalBoxFuture<'_, Result<Option<Vec<Job>>>> {
         Box::pin(async move {
             if self.unfinished.is_empty() {
                 return Ok(None);
