@@ -64,7 +64,10 @@ def lateness(home: pathlib.Path, seed: int) -> None:
             schedule(node.bootstrap, seed, begin)
             assert now_ms() < begin, "the records were not written before the first one was due"
             time.sleep((begin + SPREAD_MS - now_ms()) / 1000)
-            worker.wait_until_finished(broker, "group", "jobs", [JOBS])
+            # The broker has closed the first connection as idle.
+            with Broker(node.bootstrap) as again:
+                again.ids = broker.ids
+                worker.wait_until_finished(again, "group", "jobs", [JOBS])
             peak = re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[0]
     late = late_jobs(worker.output)
     assert min(late) >= 0, f"a record was {-min(late)} ms early"
