@@ -38,4 +38,5 @@ def run(home: pathlib.Path) -> None:
 
         wait_for("the member has all partitions", has_all)
         starts = [broker.offsets(group, "jobs", partition)[0] for partition in PARTITIONS]
-        assert set(starts) == {NO_START}, starts
+        # After ten seconds without a fetch, a leader chooses the end, which is 1.
+        assert set(starts) <= {NO_START, 1}, starts
