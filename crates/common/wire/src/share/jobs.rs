@@ -28,7 +28,7 @@ pub struct JobAction {
     pub offset: i64,
     /// One of [`action`].
     pub kind: i8,
-    /// Who has locked the job; empty for the actions of an operator.
+    /// The member id with which the job was locked; empty for the actions of an operator.
     pub holder: String,
     /// The delay after a release, or the new time of the lock from now on; -1 for that of the group.
     #[kafka(default = -1)]

@@ -46,7 +46,7 @@ pub struct Lock {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tie {
     Session,
-    /// Only its holder, who has no session.
+    /// No session. Any request that names the holder can end the lock.
     Lease,
     /// A session that its member has replaced.
     LostSession,
