@@ -61,7 +61,7 @@ impl Extra {
     pub fn to_field(&self, ranges: &[StateRange]) -> StateExtension {
         let holds = &mut self.holds.iter();
         let advanced = &mut self.advanced.iter();
-        let mut fields = self.to_fields(&mut ranges.iter(), holds, advanced, usize::MAX);
+        let mut fields = self.to_fields(&mut ranges.iter().copied(), holds, advanced, usize::MAX);
         fields.pop().unwrap_or_default()
     }
 
@@ -69,7 +69,7 @@ impl Extra {
     /// most `bytes_max` bytes. All ranges come before the holds, because a range removes the holds of its offsets.
     pub fn to_fields(
         &self,
-        ranges: &mut dyn Iterator<Item = &StateRange>,
+        ranges: &mut dyn Iterator<Item = StateRange>,
         holds: &mut dyn Iterator<Item = &Hold>,
         advanced: &mut dyn Iterator<Item = &i64>,
         bytes_max: usize,
@@ -130,7 +130,7 @@ struct Fields {
 }
 
 impl Fields {
-    fn add_range(&mut self, range: &StateRange) {
+    fn add_range(&mut self, range: StateRange) {
         self.make_room(PACKED_RANGE_BYTES);
         self.packed.unsigned_varlong(range.first.abs_diff(self.packed_last));
         self.packed.unsigned_varlong(range.last.abs_diff(range.first));

@@ -6,7 +6,7 @@
 //!                                            `session`, `partition`                            `shard`, `records`
 //! ```
 //!
-//! - [`ranges`]: delivery states of offsets, as both sides keep them; `sorted`: their container
+//! - [`ranges`]: delivery states of offsets, as both sides keep them; `sorted` and `short_ranges`: their containers
 //! - [`holds`]: stored locks and back-offs; [`extension`]: all that only Klamm stores
 //! - [`shard`]: one partition of `__share_group_state`; [`records`]: its messages
 //! - [`partition`]: locks and deliveries at the leader; [`session`]: the partitions that each consumer reads
@@ -18,6 +18,7 @@ pub mod ranges;
 pub mod records;
 pub mod session;
 pub mod shard;
+mod short_ranges;
 mod sorted;
 
 use core::fmt;

@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use super::short_ranges::ShortRanges;
 use super::sorted::{Keyed, Sorted};
 
 /// Stored states of records. Kafka's state 1, acquired, is never stored.
@@ -20,6 +21,10 @@ pub const HIGHEST_COUNT: i16 = 25;
 
 /// Maximum number of ranges in one of Kafka's records. A batch of the default size holds 52,000.
 pub const RECORD_RANGES_MAX: usize = 51_500;
+
+/// The memory that is counted for each range. Short ones need less while they are kept, but a leader that loads the
+/// state gets all ranges as a list.
+const RANGE_BYTES: usize = 26;
 
 /// Offsets from `first` to `last` with one state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +57,11 @@ impl StateRange {
         0 <= self.first && self.first <= self.last && self.last < i64::MAX
     }
 
+    /// Whether [`StateRanges`] keeps this range as bits.
+    fn is_short_and_archived(&self) -> bool {
+        *self == StateRange::archived(self.first, self.last) && ShortRanges::fits(self.first, self.last)
+    }
+
     /// Of two ranges that overlap, the one with the higher priority wins.
     fn priority(&self) -> (i16, i8) {
         (self.count, self.state)
@@ -70,7 +80,9 @@ impl Keyed for StateRange {
 /// Disjoint ranges; neighbours with equal state and count are one range.
 #[derive(Clone, Debug, Default)]
 pub struct StateRanges {
-    by_last: Sorted<StateRange>,
+    /// Nearly all ranges of a large state are short and [archived](StateRange::archived).
+    short: ShortRanges,
+    others: Sorted<StateRange>,
     finished_offsets: i64,
     unfinished_offsets: i64,
     unfinished_ranges: i64,
@@ -85,7 +97,7 @@ impl PartialEq for StateRanges {
 impl StateRanges {
     /// Number of ranges.
     pub fn len(&self) -> usize {
-        self.by_last.len()
+        self.short.len() + self.others.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -93,7 +105,7 @@ impl StateRanges {
     }
 
     pub fn bytes(&self) -> usize {
-        self.by_last.bytes()
+        RANGE_BYTES * self.len()
     }
 
     /// Number of offsets that are acknowledged or archived.
@@ -106,16 +118,29 @@ impl StateRanges {
         self.len() as i64 - self.unfinished_ranges + self.unfinished_offsets
     }
 
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &StateRange> {
-        self.by_last.iter()
+    pub fn iter(&self) -> impl Iterator<Item = StateRange> {
+        self.iter_from(0)
+    }
+
+    /// The range that contains `offset`, and all later ones.
+    fn iter_from(&self, offset: i64) -> impl Iterator<Item = StateRange> {
+        let mut short = self.short.iter_from(offset).peekable();
+        let mut others = self.others.iter_from(offset).copied().peekable();
+        std::iter::from_fn(move || {
+            let other_first = others.peek().map_or(i64::MAX, |other| other.first);
+            match short.next_if(|(first, _)| *first < other_first) {
+                Some((first, last)) => Some(StateRange::archived(first, last)),
+                None => others.next(),
+            }
+        })
     }
 
     /// The range that contains `offset`, or else the next one.
-    pub fn at_or_after(&self, offset: i64) -> Option<&StateRange> {
-        self.by_last.at_or_after(offset)
+    pub fn at_or_after(&self, offset: i64) -> Option<StateRange> {
+        self.iter_from(offset).next()
     }
 
-    pub fn at(&self, offset: i64) -> Option<&StateRange> {
+    pub fn at(&self, offset: i64) -> Option<StateRange> {
         self.at_or_after(offset).filter(|range| range.first <= offset)
     }
 
@@ -134,7 +159,18 @@ impl StateRanges {
         }
         let mut lasts: Vec<i64> = shortest_first.into_iter().map(|Reverse((_, last))| last).collect();
         lasts.sort_unstable();
-        lasts.into_iter().filter_map(|last| self.at(last).copied()).collect()
+        lasts.into_iter().filter_map(|last| self.at(last)).collect()
+    }
+
+    /// Removes the entries of an ascending list that are ranges of this state already. One pass over both is much
+    /// faster than a search for each.
+    pub fn remove_known_from(&self, list: &mut Vec<StateRange>) {
+        let Some(lowest) = list.first() else { return };
+        let mut known = self.iter_from(lowest.first).peekable();
+        list.retain(|range| {
+            while known.next_if(|known| known.last < range.last).is_some() {}
+            known.peek() != Some(range)
+        });
     }
 
     /// Applies a valid range to all its offsets that do not have an equal or a higher priority already.
@@ -142,7 +178,7 @@ impl StateRanges {
         let mut first = new.first;
         while first <= new.last {
             // Each turn handles offsets that are all in one old range, or all in none.
-            let last = match self.at_or_after(first).copied() {
+            let last = match self.at_or_after(first) {
                 Some(old) if old.first <= first => {
                     let last = old.last.min(new.last);
                     if new.priority() > old.priority() {
@@ -166,7 +202,7 @@ impl StateRanges {
     /// Removes all offsets below `start`.
     pub fn prune(&mut self, start: i64) {
         loop {
-            let Some(range) = self.iter().next().copied().filter(|range| range.first < start) else { return };
+            let Some(range) = self.iter().next().filter(|range| range.first < start) else { return };
             self.remove(range);
             self.insert(StateRange { first: start, ..range });
         }
@@ -175,7 +211,7 @@ impl StateRanges {
     /// Inserts a range, and merges it with the neighbours that have the same state and count.
     fn insert_joined(&mut self, mut range: StateRange) {
         for neighbour in [range.first - 1, range.last + 1] {
-            let Some(&other) = self.at(neighbour) else { continue };
+            let Some(other) = self.at(neighbour) else { continue };
             if other.priority() == range.priority() {
                 self.remove(other);
                 range.first = range.first.min(other.first);
@@ -187,15 +223,24 @@ impl StateRanges {
 
     /// Does nothing if the range is empty.
     fn insert(&mut self, range: StateRange) {
-        if range.first <= range.last {
-            self.tally(&range, 1);
-            self.by_last.insert(range);
+        if range.first > range.last {
+            return;
+        }
+        self.tally(&range, 1);
+        if range.is_short_and_archived() {
+            self.short.insert(range.first, range.last);
+        } else {
+            self.others.insert(range);
         }
     }
 
     fn remove(&mut self, range: StateRange) {
         self.tally(&range, -1);
-        self.by_last.remove(range.last);
+        if range.is_short_and_archived() {
+            self.short.remove(range.first, range.last);
+        } else {
+            self.others.remove(range.last);
+        }
     }
 
     /// Adds a range to the counts if `sign` is 1, and subtracts it if it is -1.

@@ -4,7 +4,6 @@
 //! schedule. Here the values are in short vectors that grow in small steps, so the overhead is about a tenth.
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 
 /// Maximum number of values in a chunk, and the step by which its capacity changes.
 const CHUNK_MAX: usize = 256;
@@ -53,17 +52,6 @@ impl<T: Keyed> Sorted<T> {
     pub fn iter_from(&self, key: T::Key) -> impl Iterator<Item = &T> {
         let chunks = self.chunks.range(key..).map(|(_, chunk)| chunk).chain([&self.tail]);
         chunks.flat_map(move |chunk| &chunk[position(chunk, key)..])
-    }
-
-    /// The first value of [`Sorted::iter_from`].
-    pub fn at_or_after(&self, key: T::Key) -> Option<&T> {
-        let Some((bound, chunk)) = self.chunks.range(key..).next() else {
-            return self.tail.get(position(&self.tail, key));
-        };
-        chunk.get(position(chunk, key)).or_else(|| {
-            let mut later = self.chunks.range((Bound::Excluded(*bound), Bound::Unbounded));
-            later.next().map_or(&self.tail, |(_, chunk)| chunk).first()
-        })
     }
 
     /// Adds a value whose key is not in the set.
@@ -147,7 +135,6 @@ mod tests {
                     sorted.insert(value);
                 }
                 let key = rng.below(2_100);
-                assert_eq!(sorted.at_or_after(key), model.range(key..).next());
                 assert!(sorted.iter_from(key).take(3).eq(model.range(key..).take(3)));
             }
             assert!(sorted.iter().eq(&model) && sorted.len() == model.len());

@@ -137,7 +137,7 @@ impl SharePartition {
         let bounded = |range: StateRange| StateRange { count: range.count.clamp(0, HIGHEST_COUNT), ..range };
         let mut stored: StateRanges = state.ranges.into_iter().map(bounded).collect();
         stored.prune(state.start);
-        let end = stored.iter().next_back().map_or(state.start, |range| range.last + 1);
+        let end = stored.iter().last().map_or(state.start, |range| range.last + 1);
         let mut partition = SharePartition {
             config,
             state_epoch: state.state_epoch,
@@ -275,7 +275,7 @@ impl SharePartition {
         // `stored` also has the changes that are not committed yet. Their offsets are still in flight.
         let first_in_flight = self.flights.at_or_after(offset).map_or(i64::MAX, |flight| flight.first);
         while offset < first_in_flight {
-            let Some(range) = self.stored.at(offset).filter(|range| is_of_kind(range)) else { break };
+            let Some(range) = self.stored.at(offset).filter(is_of_kind) else { break };
             offset = first_in_flight.min(range.last + 1);
         }
         offset

@@ -9,7 +9,7 @@ use klamm_base::Now;
 use super::runs::{FIRST_KEY, Run, RunKey};
 use super::{Acquired, Demand, SharePartition, joined};
 use crate::share::extension::Room;
-use crate::share::ranges::{RECORD_RANGES_MAX, StateRange};
+use crate::share::ranges::RECORD_RANGES_MAX;
 use crate::share::sorted::Keyed;
 
 /// The number of stored ranges from which a limited coordinator only gets records that fill a gap. The rest of its
@@ -106,7 +106,7 @@ impl SharePartition {
 
     /// The oldest record is delivered even without room, because it lets the start move on.
     fn fills_gap(&self, run: Run) -> bool {
-        let follows_finished = || self.stored.at(run.first() - 1).is_some_and(StateRange::is_finished);
+        let follows_finished = || self.stored.at(run.first() - 1).is_some_and(|range| range.is_finished());
         run.first() == self.start || (self.room != Room::Free && self.has_room_for(1) && follows_finished())
     }
 

@@ -30,7 +30,7 @@ impl SharePartition {
             None => {}
         }
         let below = self.stored.iter().take_while(|range| range.first < log_start);
-        let dead: Vec<StateRange> = below.filter(|range| range.state == ARCHIVING).copied().collect();
+        let dead: Vec<StateRange> = below.filter(|range| range.state == ARCHIVING).collect();
         self.start = dead.first().map_or(log_start, |range| range.first);
         let mut next = self.start;
         for (first, last) in

@@ -225,7 +225,7 @@ impl SharePartition {
     fn skip_scanned(&mut self, mut first: i64, last: i64) {
         while first <= last {
             let piece = self.piece(first, last);
-            let is_finished = |offset| self.stored.at(offset).is_some_and(StateRange::is_finished);
+            let is_finished = |offset| self.stored.at(offset).is_some_and(|range| range.is_finished());
             let has_finished_neighbour =
                 first == self.start || is_finished(first - 1) || is_finished(piece.last + 1);
             let Some(index) = &mut self.index else { return };

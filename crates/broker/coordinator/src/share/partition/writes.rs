@@ -98,7 +98,7 @@ impl SharePartition {
             leader_epoch,
             start: self.start,
             finished: i32::try_from(self.stored.finished_offsets()).unwrap_or(i32::MAX),
-            ranges: ranges.iter().copied().collect(),
+            ranges: ranges.iter().collect(),
             extra: Extra { origin: self.origin, room: self.room, totals: self.totals, holds, advanced },
         })
     }

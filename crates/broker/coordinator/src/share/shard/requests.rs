@@ -93,7 +93,7 @@ impl<'a> Decision<'a> {
         let stored = self.for_leader(checked_epoch)?;
         let mut state = self.summary(stored, is_extended);
         if is_extended {
-            state.ranges = stored.ranges.iter().copied().collect();
+            state.ranges = stored.ranges.iter().collect();
             state.extra.holds = stored.holds.iter().cloned().collect();
             state.extra.advanced = stored.advanced.iter().copied().collect();
         } else {
@@ -206,7 +206,7 @@ impl<'a> Decision<'a> {
             },
             ..stored.unchanged()
         };
-        let ranges = ranges.iter().copied().collect();
+        let ranges = ranges.iter().collect();
         let merged = ShareState { ranges, extra: change.extra.clone(), ..ShareState::default() };
         Ok(self.records(stored, update, &merged))
     }

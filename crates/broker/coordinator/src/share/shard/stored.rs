@@ -32,7 +32,8 @@ const RANGE_BYTES: usize = 20;
 /// Records stay below the default size of a batch, so that any broker can copy and load them.
 const RECORD_BYTES_MAX: usize = 1 << 20;
 /// A snapshot is written at most after one update for this many of its entries, which bounds its share of the work.
-const ENTRIES_PER_UPDATE: usize = 10;
+/// Deliveries wait meanwhile, for millions of ranges almost half a second.
+const ENTRIES_PER_UPDATE: usize = 4;
 
 /// Values of [`StateExtension::part`].
 const WHOLE: i8 = 0;
@@ -125,8 +126,12 @@ impl Stored {
     /// Adds the contents of a record. The ranges of a change end the holds of their offsets; those of a snapshot
     /// only repeat what is known.
     fn add(&mut self, ranges: Vec<StateRange>, field: StateExtension, is_change: bool) {
-        let (extra, packed) = Extra::from_field(field);
+        let (extra, mut packed) = Extra::from_field(field);
         self.has_packed_ranges |= !packed.is_empty();
+        // The coordinator that has written a snapshot has all its ranges, and requests wait while it replays them.
+        if !is_change {
+            self.ranges.remove_known_from(&mut packed);
+        }
         for range in ranges.into_iter().filter(StateRange::is_valid).chain(packed) {
             self.ranges.merge(range);
             if is_change {
@@ -170,12 +175,12 @@ impl Stored {
     /// two fifths of a record, because Kafka will add its own.
     pub fn ranges_for_kafka(&self, capacity: Capacity) -> Vec<StateRange> {
         if self.ranges.len() <= capacity.ranges {
-            return self.ranges.iter().copied().collect();
+            return self.ranges.iter().collect();
         }
         let mut ranges = self.ranges.longest_finished(capacity.ranges * 2 / 5);
         // The first range tells where the unfinished records begin.
         if let Some(first) = self.ranges.iter().next().filter(|first| ranges.first() != Some(first)) {
-            ranges.insert(0, *first);
+            ranges.insert(0, first);
         }
         ranges
     }
@@ -235,8 +240,8 @@ impl Stored {
         let origin = if *origin == self.origin { 0 } else { *origin };
         let totals = if *totals == self.totals { Totals::default() } else { *totals };
         let extra = Extra { origin, totals, ..Extra::default() };
-        let fields =
-            extra.to_fields(&mut packed.iter(), &mut holds.iter(), &mut advanced.iter(), capacity.bytes / 2);
+        let packed = &mut packed.iter().copied();
+        let fields = extra.to_fields(packed, &mut holds.iter(), &mut advanced.iter(), capacity.bytes / 2);
         let mut shown = shown.iter().map(|range| (*range).into());
         let update = |klamm_extension| {
             // The first update takes all ranges in Kafka's form.

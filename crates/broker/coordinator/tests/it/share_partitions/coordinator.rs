@@ -169,8 +169,7 @@ fn large_states_survive_crashes_and_kafka_sees_a_safe_part_randomized() {
                     });
                 }
             }
-            let write =
-                change(origin, new_ranges.iter().copied().collect(), new_holds.iter().cloned().collect());
+            let write = change(origin, new_ranges.iter().collect(), new_holds.iter().cloned().collect());
             if rng.below(4) == 0 {
                 // The coordinator crashes between two records, and the leader repeats the write.
                 coordinator.ask_partly(&write, rng.below(5) as usize).unwrap();
@@ -178,13 +177,13 @@ fn large_states_survive_crashes_and_kafka_sees_a_safe_part_randomized() {
             }
             coordinator.ask(&write).unwrap();
             for range in new_ranges.iter() {
-                ranges.merge(*range);
+                ranges.merge(range);
                 holds.clear(range.first, range.last);
             }
             new_holds.iter().for_each(|hold| holds.insert(hold.clone()));
             let state = coordinator.read(true);
             assert!(
-                state.ranges.iter().eq(ranges.iter()) && state.extra.holds.iter().eq(holds.iter()),
+                state.ranges.iter().copied().eq(ranges.iter()) && state.extra.holds.iter().eq(holds.iter()),
                 "{seed}"
             );
             let of_kafka = coordinator.as_kafka_sees_it();

@@ -147,6 +147,30 @@ fn a_late_reminder_stops_no_due_record_however_fragmented_the_state_is() {
 }
 
 #[test]
+fn a_queue_continues_when_its_full_coordinator_has_room_again() {
+    const RECORDS: i64 = 104_000;
+    let due = |offset| Scanned {
+        first: offset,
+        last: offset,
+        due_ms: at(1 - offset % 2).wall_ms,
+        ..Scanned::default()
+    };
+    let mut partition = loaded(Room::Full, &[("klamm.share.schedule.enable", "true")]);
+    scan(&mut partition, (0..RECORDS).map(due).collect());
+    assert_eq!(consume(&mut partition, at(0)), 50_000);
+    assert_eq!(partition.reached_limit(RECORDS, true), Some(Limit::StateMemory));
+
+    // Without deliveries there would be no write, whose response tells of the room.
+    assert!(!partition.needs_write());
+    partition.ask_for_room();
+    partition.begin_write(0).unwrap();
+    assert!(partition.set_room(Room::Free));
+    partition.end_write();
+    assert_eq!(consume(&mut partition, at(0)), RECORDS / 2 - 50_000);
+    assert_eq!(partition.reached_limit(RECORDS, true), None);
+}
+
+#[test]
 fn a_time_is_kept_or_has_a_flaw_but_never_becomes_earlier() {
     let queue =
         config(&[("klamm.share.delay.ms", "50"), ("klamm.share.delay.max.ms", "1000")]).queue.unwrap();
@@ -168,23 +192,44 @@ fn a_time_is_kept_or_has_a_flaw_but_never_becomes_earlier() {
 
 #[test]
 fn ranges_merge_like_single_offsets_randomized() {
+    // Short archived ranges are kept in blocks of 64 offsets.
+    const OFFSETS: u64 = 200;
+    const PRIORITIES: [(i16, i8); 8] = [(0, 0), (1, 0), (1, 2), (2, 3), (25, 4), (25, 4), (25, 4), (26, 0)];
     for seed in seeds(0..200) {
-        let (mut rng, mut ranges, mut single) = (SeededRng::new(seed), StateRanges::default(), [None; 40]);
-        for _ in 0..30 {
-            let first = rng.below(40) as i64;
-            let (count, state) = (rng.below(3) as i16, [0, 2, 3, 4][rng.below(4) as usize]);
-            let range = StateRange { first, last: 39.min(first + rng.below(10) as i64), state, count };
-            ranges.merge(range);
-            single[first as usize..=range.last as usize]
+        let mut rng = SeededRng::new(seed);
+        let mut ranges = StateRanges::default();
+        let mut single = [None; OFFSETS as usize];
+        for _ in 0..60 {
+            let first = rng.below(OFFSETS);
+            let size_max = if rng.below(30) == 0 { 130 } else { 6 };
+            let last = (first + rng.below(size_max)).min(OFFSETS - 1);
+            let (count, state) = PRIORITIES[rng.below(8) as usize];
+            ranges.merge(StateRange { first: first as i64, last: last as i64, state, count });
+            single[first as usize..=last as usize]
                 .iter_mut()
                 .for_each(|it| *it = Some((count, state)).max(*it));
         }
-        let found: Vec<_> = (0..40).map(|offset| ranges.at(offset).map(|it| (it.count, it.state))).collect();
-        assert_eq!(found, single);
-        assert_eq!(ranges.len(), single.chunk_by(|a, b| a == b).filter(|run| run[0].is_some()).count());
-        assert_eq!(
-            ranges.finished_offsets() as usize,
-            single.iter().flatten().filter(|it| matches!(it.1, 2 | 4)).count()
-        );
+        let start = rng.below(70) as usize;
+        ranges.prune(start as i64);
+        single[..start].fill(None);
+
+        let mut expected = Vec::new();
+        let mut first = 0;
+        for run in single.chunk_by(|a, b| a == b) {
+            let last = first + run.len() as i64 - 1;
+            expected.extend(run[0].map(|(count, state)| StateRange { first, last, state, count }));
+            first = last + 1;
+        }
+        assert_eq!((Vec::from_iter(ranges.iter()), ranges.len()), (expected.clone(), expected.len()));
+        for offset in -1..=OFFSETS as i64 {
+            assert_eq!(ranges.at_or_after(offset), expected.iter().copied().find(|it| it.last >= offset));
+        }
+        let finished = single.iter().flatten().filter(|it| matches!(it.1, 2 | 4));
+        assert_eq!(ranges.finished_offsets() as usize, finished.count());
+
+        expected.iter_mut().step_by(3).for_each(|range| range.count += 1);
+        let changed = Vec::from_iter(expected.iter().step_by(3).copied());
+        ranges.remove_known_from(&mut expected);
+        assert_eq!(expected, changed);
     }
 }

@@ -9,7 +9,7 @@ use klamm_coordinator::share::partition::acknowledgement_type::{ACCEPT, GAP, REJ
 use klamm_coordinator::share::partition::{
     Acknowledgement, Acquired, Flaw, LogBatch, ScanResult, Scanned, SessionEnd, SharePartition,
 };
-use klamm_coordinator::share::ranges::{ARCHIVING, StateRange, StateRanges};
+use klamm_coordinator::share::ranges::{ARCHIVING, StateRanges};
 use klamm_coordinator::share::shard::contract::{ShareState, StateRequest};
 use klamm_settings::ShareGroupConfig;
 use klamm_wire::jobs::{JobAction, JobQuery, NEVER_MS, action, outcome, state};
@@ -274,7 +274,7 @@ impl World {
 
     fn is_finished(&self, offset: i64) -> bool {
         offset < self.stored.0.max(self.log_start)
-            || self.stored.1.at(offset).is_some_and(StateRange::is_finished)
+            || self.stored.1.at(offset).is_some_and(|range| range.is_finished())
     }
 
     fn is_next_of_key(&self, offset: i64) -> bool {
@@ -488,7 +488,10 @@ impl World {
     fn load(&mut self) {
         self.coordinator.restart();
         let mut state = self.coordinator.read(true);
-        assert!(state.start == self.stored.0 && state.ranges.iter().eq(self.stored.1.iter()), "{state:?}");
+        assert!(
+            state.start == self.stored.0 && state.ranges.iter().copied().eq(self.stored.1.iter()),
+            "{state:?}"
+        );
         if !self.is_extended {
             state.extra = Default::default();
         }
