@@ -1,6 +1,7 @@
 //! The share consumer.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use klamm_client::Acknowledgement::{Accept, Reject, Release, Renew};
 use klamm_client::admin::{ConfigChanges, ConfigResource};
@@ -207,6 +208,19 @@ async fn an_acknowledgement_after_the_end_of_the_lock_is_an_error() {
     );
     assert!(error.to_string().starts_with("cannot acknowledge offset 0 of jobs-0: "), "{error}");
     slow.commit().await.expect("the error is returned once");
+}
+
+#[tokio::test]
+async fn a_long_lock_outlasts_the_idle_close_of_its_connection() {
+    let broker = filled(1, 1).await;
+    prepare(&broker.address(), &[("klamm.share.lock.duration.ms", "3600000")]).await;
+    let mut consumer = worker(&broker.address(), &[EXPLICIT, ("connections.max.idle.ms", "200")]);
+    let job = next(&mut consumer).await;
+    // The timer that closes the connection is on this thread too, so it ends first on any machine.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    consumer.acknowledge(&job, Accept).expect("held");
+    consumer.commit().await.expect("accepted");
+    finished(&broker.address()).await;
 }
 
 #[tokio::test]

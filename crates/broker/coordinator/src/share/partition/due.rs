@@ -35,8 +35,8 @@ impl Flaw {
 #[derive(Clone, Copy, Debug)]
 pub struct Horizon {
     pub now_ms: i64,
-    /// `None` if the topic does not delete records by their age.
-    pub retention_ms: Option<i64>,
+    /// After this time, retention may delete the record. `None` if the topic does not delete records by their age.
+    pub kept_until_ms: Option<i64>,
 }
 
 /// The result of [`due_time`].
@@ -63,9 +63,12 @@ pub fn due_time(config: &QueueConfig, timestamp: i64, header: Option<&[u8]>, hor
     let at_ms = scheduled.max(delayed);
     // The wait does not count from an old timestamp, which may be that of the event that has caused the job.
     let wait_ms = at_ms.map_or(0, |at_ms| at_ms.saturating_sub(timestamp.max(horizon.now_ms)));
+    // A record that is due already is delivered as long as it exists.
+    let is_removed_before =
+        horizon.kept_until_ms.is_some_and(|kept_ms| at_ms > Some(kept_ms.max(horizon.now_ms)));
     let flaw = if wait_ms > config.delay_max_ms {
         Some(Flaw::AfterMaximum)
-    } else if horizon.retention_ms.is_some_and(|retention_ms| wait_ms > retention_ms) {
+    } else if is_removed_before {
         Some(Flaw::AfterRetention)
     } else {
         None

@@ -41,6 +41,11 @@ impl SharePartition {
             }
             next = last + 1;
         }
+        // Offsets without records are finished together with a neighbour, but those before them are gone now.
+        let next_skipped = self.index.as_mut().map(|index| index.join_skipped(log_start, log_start - 1));
+        if let Some((first, last)) = next_skipped.filter(|(first, last)| first <= last) {
+            self.store(StateRange::archived(first, last));
+        }
         self.writes.request();
         self.advance_start();
         true

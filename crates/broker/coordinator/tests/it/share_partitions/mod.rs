@@ -171,11 +171,21 @@ fn a_queue_continues_when_its_full_coordinator_has_room_again() {
 }
 
 #[test]
+fn the_start_passes_a_marker_at_the_new_start_of_the_log() {
+    let mut partition = loaded(Room::Free, &[("klamm.share.schedule.enable", "true")]);
+    let job = |offset| Scanned { first: offset, last: offset, ..Scanned::default() };
+    scan(&mut partition, vec![job(0), job(3)]);
+    assert!(partition.skip_to(2));
+    partition.validate();
+    assert_eq!((partition.start(), partition.counts(4, 0).waiting), (3, 1));
+}
+
+#[test]
 fn a_time_is_kept_or_has_a_flaw_but_never_becomes_earlier() {
     let queue =
         config(&[("klamm.share.delay.ms", "50"), ("klamm.share.delay.max.ms", "1000")]).queue.unwrap();
     let due = |timestamp, header: Option<&str>| {
-        let horizon = Horizon { now_ms: 100, retention_ms: Some(800) };
+        let horizon = Horizon { now_ms: 100, kept_until_ms: Some(900) };
         let due = due_time(&queue, timestamp, header.map(str::as_bytes), horizon);
         (due.at_ms.unwrap(), due.flaw)
     };

@@ -55,6 +55,17 @@ fn a_lease_outlasts_a_restart_and_only_its_holder_can_end_it() {
 }
 
 #[test]
+fn a_repeated_unlock_does_not_end_the_lock_of_another_holder() {
+    let mut shares = Shares::with_group(&[]);
+    shares.produce(1);
+    assert_eq!(lease(&mut shares, "a", 60_000), [(0, 0, 1)]);
+    assert_eq!(act(&mut shares, 0, action::UNLOCK, "a", -1), outcome::DONE);
+    assert_eq!(lease(&mut shares, "b", 60_000), [(0, 0, 1)]);
+    assert_eq!(act(&mut shares, 0, action::UNLOCK, "a", -1), outcome::NOT_LOCKED);
+    assert_eq!(act(&mut shares, 0, action::ACCEPT, "b", -1), outcome::DONE);
+}
+
+#[test]
 fn after_a_restart_only_its_member_gets_a_locked_record() {
     for group in [&[][..], &[("klamm.share.order", "key")]] {
         let mut shares = Shares::with_group(group);
@@ -139,10 +150,13 @@ fn records_from_all_over_a_large_batch_are_sent_once_and_in_order() {
 #[test]
 fn a_shorter_retention_is_reported_before_it_removes_a_job() {
     let mut shares = Shares::with_group(&[("klamm.share.schedule.enable", "true")]);
-    let later = Some((shares.sim.now.wall_ms + 24 * HOUR_MS).to_string());
+    let later = Some((shares.sim.now.wall_ms + 110_000).to_string());
     shares.produce_jobs(BatchOptions::default(), &[(None, "v", later)]);
-    pass(&mut shares.sim, 3_000);
-    assert_eq!(shares.configure_resource(2, "t", &[("retention.ms", "3600000")]), 0);
-    pass(&mut shares.sim, 3_000);
-    assert!(shares.log().contains("further away than retention.ms"));
+    pass(&mut shares.sim, 50_000);
+    // The second retention is longer than the rest of the wait, but it counts from the time of sending.
+    for (retention_ms, is_reported) in [("110000", false), ("70000", true)] {
+        assert_eq!(shares.configure_resource(2, "t", &[("retention.ms", retention_ms)]), 0);
+        pass(&mut shares.sim, 3_000);
+        assert_eq!(shares.log().contains("further away than retention.ms"), is_reported);
+    }
 }

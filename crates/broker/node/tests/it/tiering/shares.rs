@@ -55,6 +55,22 @@ fn remote_records_are_delivered_once_also_after_the_store_has_hung() {
 }
 
 #[test]
+fn records_that_cannot_be_read_ahead_are_reported_until_the_store_is_back() {
+    let mut shares = with_remote_records(&[("klamm.share.order", "key")]);
+    shares.sim.store.faults.always = Some(Mishap::Outage);
+    assert_eq!(shares.reset(0), 0);
+    pass(&mut shares.sim, 60_000);
+    let blocked_by = |shares: &mut Shares| shares.offsets().unwrap().klamm_counts.remove(0).blocked_by;
+    assert_eq!(blocked_by(&mut shares), "unreadable records");
+    assert!(shares.log().contains("unreadable records"));
+    shares.sim.store.faults.always = None;
+    pass(&mut shares.sim, 30_000);
+    assert_eq!(blocked_by(&mut shares), "");
+    let mut consumer = shares.consumer("a");
+    assert_eq!(drain(&mut shares, &mut consumer), Vec::from_iter(0..6));
+}
+
+#[test]
 fn a_group_may_begin_at_a_time_in_the_store() {
     let mut shares = with_remote_records(&[("share.auto.offset.reset", "by_duration:PT25S")]);
     tier(&mut shares, "b");
@@ -100,4 +116,32 @@ fn a_local_record_does_not_wait_for_a_store_that_hangs() {
     let mut consumer = shares.consumer("a");
     let ranges = shares.fetch(&mut consumer);
     assert!(matches!(ranges[..], [(1.., 6, 1)]), "{ranges:?}");
+}
+
+#[test]
+fn a_local_record_does_not_wait_for_the_remote_one_of_an_orphaned_lock() {
+    let group = [("klamm.share.lock.duration.ms", "3600000")];
+    let mut shares = Shares::new(&merged(BROKER, &[URL]), TOPIC).and_group(&group);
+    shares.produce(1);
+    let mut consumer = shares.consumer("a");
+    assert_eq!(shares.fetch(&mut consumer), [(0, 0, 1)]);
+    tier(&mut shares, "a");
+    shares.produce(1);
+    shares.sim.store.faults.always = Some(Mishap::Hang);
+    let mut new_session = shares.consumer("a");
+    let ranges = shares.fetch(&mut new_session);
+    assert!(matches!(ranges[..], [(1.., 7, 1)]), "{ranges:?}");
+}
+
+#[test]
+fn a_shorter_retention_is_reported_before_it_removes_a_remote_job() {
+    let group = [("klamm.share.schedule.enable", "true")];
+    let mut shares = Shares::new(&merged(BROKER, &[URL]), TOPIC).and_group(&group);
+    let later = Some((shares.sim.now.wall_ms + 110_000).to_string());
+    shares.produce_jobs(BatchOptions::default(), &[(None, "v", later)]);
+    tier(&mut shares, "a");
+    tier(&mut shares, "b");
+    assert_eq!(shares.configure_resource(2, "t", &[("retention.ms", "100000")]), 0);
+    pass(&mut shares.sim, 3_000);
+    assert!(shares.log().contains("further away than retention.ms"));
 }

@@ -99,14 +99,27 @@ impl Acquiring<'_> {
         choice.filter(|_| newest == *self.config)
     }
 
+    /// A member first gets the records of its orphaned locks, unless they have to come from remote storage.
     async fn attempt(&self, choice: Choice) -> Result<Outcome, ErrorCode> {
-        let now = || self.replicas.common.now();
+        let mut pending = None;
         if choice.has_orphaned_locks {
-            let orphaned = self.change(&mut |partition| partition.acquire_orphaned(self.demand, now()));
+            let now = self.replicas.common.now();
+            let orphaned = self.change(&mut |partition| partition.acquire_orphaned(self.demand, now));
             if let Some(acquired) = orphaned.filter(|acquired| !acquired.is_empty()) {
-                return self.read_acquired(acquired).await;
+                match self.read_acquired(acquired).await {
+                    Err(error) if waits_for_store(error) => pending = Some(error),
+                    outcome => return outcome,
+                }
             }
         }
+        match (self.acquire_available(choice).await, pending) {
+            (Ok(Outcome::Nothing), Some(error)) => Err(error),
+            (outcome, _) => outcome,
+        }
+    }
+
+    async fn acquire_available(&self, choice: Choice) -> Result<Outcome, ErrorCode> {
+        let now = || self.replicas.common.now();
         if !choice.has_index {
             return self.by_log().await;
         }
@@ -115,7 +128,7 @@ impl Acquiring<'_> {
                 .unwrap_or_default()
         };
         let error = match self.read_acquired(acquire_from(0)).await {
-            Err(error) if error == ErrorCode::OffsetMovedToTieredStorage || is_store_error(error) => error,
+            Err(error) if waits_for_store(error) => error,
             outcome => return outcome,
         };
         // Local records do not wait for older ones that remote storage has yet to send.
@@ -216,6 +229,11 @@ impl Acquiring<'_> {
     fn change<T>(&self, change: &mut dyn FnMut(&mut SharePartition) -> T) -> Option<T> {
         change_active(self.replicas, self.share, change)
     }
+}
+
+/// Whether remote storage has yet to send the records of a read.
+fn waits_for_store(error: ErrorCode) -> bool {
+    error == ErrorCode::OffsetMovedToTieredStorage || is_store_error(error)
 }
 
 /// The first and the last offset of ascending ranges; `None` without ranges.

@@ -2,8 +2,8 @@
 //! `ShareGroupDLQStateManager`).
 //!
 //! A write is repeated without a limit, and its records stay unfinished meanwhile. That includes a topic that is
-//! missing or does not allow letters, where Kafka drops the records. Only a group that no longer has a dead-letter
-//! topic gives them up.
+//! missing or does not allow letters, where Kafka drops the records. Letters are given up only if the group no longer has a
+//! dead-letter topic, or if their records are in that topic.
 
 use std::sync::Arc;
 
@@ -12,15 +12,13 @@ use klamm_coordinator::share::partition::DeadRange;
 use klamm_wire::create_topics::{CreatableTopic, CreatableTopicConfig};
 
 use super::letters::{Batch, Letters};
-use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of};
+use super::{REMOTE_RETRY_MS, TAKES_LETTERS, log_failure, on_reader_thread, partition_of, takes_letters};
 use crate::api::own_requests::{self, create_topic};
 use crate::broker::{Common, ReplicaManager};
 use crate::host::events::{ShareEvent, ShareTrouble};
 use crate::host::peers::Channel;
 use crate::partitions::shares::LeaderShare;
 
-/// The topic setting that allows dead letters.
-const ENABLE: &str = "errors.deadletterqueue.group.enable";
 /// Maximum number of dead letters in one batch.
 const LETTERS_MAX: usize = 500;
 /// Pause after a failure, and minimum time between two lines about failures in the log.
@@ -37,8 +35,8 @@ enum Failure {
     Refused(ErrorCode),
     /// The settings of the topic or the broker allow no letters, until an operator changes them.
     Unusable(String),
-    /// The group no longer has a dead-letter topic.
-    NoTopic,
+    /// The records are finished without letters, for this reason.
+    Unwanted(&'static str),
 }
 
 impl From<ErrorCode> for Failure {
@@ -91,14 +89,8 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
                 refused_letter = if dead.len() == 1 { Some((first, error)) } else { None };
                 continue;
             }
-            Err(Failure::NoTopic) => {
-                report(
-                    &replicas.common,
-                    &share,
-                    first,
-                    last,
-                    "the group has no dead-letter topic".to_owned(),
-                );
+            Err(Failure::Unwanted(why)) => {
+                report(&replicas.common, &share, first, last, why.to_owned());
                 dead.len()
             }
             Err(failure) => {
@@ -150,7 +142,7 @@ async fn pause(
                 unusable(format!("the dead-letter topic responds with {}", error.name()))
             }
             Failure::Unusable(why) => unusable(why),
-            Failure::NoTopic => {}
+            Failure::Unwanted(_) => {}
         }
     }
     common.sleep(pause_ms).await;
@@ -198,7 +190,12 @@ async fn write(
 ) -> Result<usize, Failure> {
     let common = &replicas.common;
     let config = common.share_group_config(&share.key.group_id);
-    let name = config.dead_letter_topic.as_deref().ok_or(Failure::NoTopic)?;
+    let name =
+        config.dead_letter_topic.as_deref().ok_or(Failure::Unwanted("the group has no dead-letter topic"))?;
+    // The group would get the letter as a new job, which would die again, and so on without an end.
+    if name == &*share.topic {
+        return Err(Failure::Unwanted("the records are in the group's dead-letter topic already"));
+    }
     let id = target(common, name, share.key.partition).await?;
     let letters = Letters {
         share: share.clone(),
@@ -246,9 +243,7 @@ async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPa
         }
         return Err(create_target(common, name).await);
     };
-    let is_enabled =
-        image.configs.topic(name).get(ENABLE).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
-    if !is_enabled {
+    if !takes_letters(image.configs.topic(name)) {
         return Err(unusable("needs errors.deadletterqueue.group.enable=true"));
     }
     let partition_count = (topic.num_partitions() as i32).max(1);
@@ -258,7 +253,7 @@ async fn target(common: &Common, name: &str, partition: i32) -> Result<TopicIdPa
 /// Creates the dead-letter topic. Even a success is returned as a temporary failure: the next attempt finds
 /// the topic.
 async fn create_target(common: &Common, name: &str) -> Failure {
-    let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")]
+    let configs = [(TAKES_LETTERS, "true"), ("message.timestamp.type", "CreateTime")]
         .map(|(name, value)| CreatableTopicConfig { name: name.to_owned(), value: Some(value.to_owned()) });
     let topic = CreatableTopic {
         name: name.to_owned(),

@@ -32,6 +32,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use klamm_base::ErrorCode;
+use klamm_config::Properties;
 use klamm_coordinator::share::partition::SharePartition;
 use klamm_coordinator::share::shard::contract::StateRefusal;
 use klamm_records::Scratch;
@@ -44,6 +45,8 @@ use crate::partitions::shares::LeaderShare;
 
 /// Pause while records are on their way from remote storage.
 const REMOTE_RETRY_MS: i64 = 10;
+/// The topic setting that allows dead letters.
+const TAKES_LETTERS: &str = "errors.deadletterqueue.group.enable";
 
 /// The partition of a share partition, while the leadership lasts.
 fn partition_of(replicas: &ReplicaManager, share: &LeaderShare) -> Result<Arc<Partition>, ErrorCode> {
@@ -57,6 +60,11 @@ fn partition_of(replicas: &ReplicaManager, share: &LeaderShare) -> Result<Arc<Pa
 fn retention_ms(partition: &Partition) -> Option<i64> {
     let topic = partition.config();
     (topic.cleanup_delete && topic.retention_ms >= 0).then_some(topic.retention_ms)
+}
+
+/// Whether a topic with these settings allows dead letters.
+fn takes_letters(settings: &Properties) -> bool {
+    settings.get(TAKES_LETTERS).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
 /// Runs `change` under the lock of a share partition. Returns `None` if it is not loaded yet, or was dropped.

@@ -9,7 +9,7 @@ use klamm_coordinator::share::partition::{
 use klamm_records::{AnyBatch, BatchView, Limits, Record, Scratch};
 
 use super::spans::{Span, SpanRead};
-use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of, retention_ms};
+use super::{REMOTE_RETRY_MS, log_failure, on_reader_thread, partition_of, retention_ms, takes_letters};
 use crate::broker::ReplicaManager;
 use crate::partitions::Partition;
 use crate::partitions::shares::LeaderShare;
@@ -50,10 +50,10 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
 async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanRequest) -> Result<(), ErrorCode> {
     let partition = partition_of(replicas, share)?;
     let limits = replicas.batch_limits.for_reading();
-    let retention_ms = retention_ms(&partition);
-    let horizon = Horizon { now_ms: replicas.common.host.clock.wall_ms(), retention_ms };
+    let now_ms = replicas.common.host.clock.wall_ms();
+    let has_letters = takes_letters(replicas.common.image.get().configs.topic(&share.topic));
     let read = on_reader_thread(&partition, move |partition, scratch| {
-        read(partition, &request, horizon, &limits, scratch)
+        read(partition, &request, now_ms, has_letters, &limits, scratch)
     })
     .await;
     let log_start = partition.log_start();
@@ -76,11 +76,13 @@ async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanReque
 }
 
 /// Finds the due times and keys of the next records. Batches are only decompressed if the group needs the headers or
-/// keys of their records, or must know which of them compaction has left.
+/// keys of their records, or must know which of them compaction has left. `has_letters` says whether the topic is a
+/// dead-letter topic.
 fn read(
     partition: &Partition,
     request: &ScanRequest,
-    horizon: Horizon,
+    now_ms: i64,
+    has_letters: bool,
     limits: &Limits,
     scratch: &mut Scratch,
 ) -> Result<ScanResult, ErrorCode> {
@@ -90,7 +92,9 @@ fn read(
         .run(partition)?;
     let needs_records = config.has_schedule || config.is_ordered || partition.config().cleanup_compact;
     let bytes = if needs_records { spans.bytes()? } else { Vec::new() };
-    let now_ms = horizon.now_ms;
+    // All batches of a read are in one segment.
+    let kept_until_ms = spans.all.first().and_then(|span| kept_until_ms(partition, span.last, now_ms));
+    let horizon = Horizon { now_ms, kept_until_ms };
     let mut records = Vec::new();
     let mut arrived_ms = request.arrived_ms.unwrap_or(now_ms);
     // The oldest formats have no timestamps.
@@ -112,7 +116,9 @@ fn read(
             if record.offset < first {
                 return;
             }
-            let header = deliver_at(record).filter(|_| config.has_schedule);
+            // A letter has the time of its job, which is over or is the reason why the job has died.
+            let has_own_time = config.has_schedule && !(has_letters && is_letter(record));
+            let header = deliver_at(record).filter(|_| has_own_time);
             let due = due_time(&config, or_now(record.timestamp), header, horizon);
             let due_ms = due.at_ms.unwrap_or(0).max(arrived_ms);
             let key = if config.is_ordered { record.key.map(key_hash) } else { None };
@@ -123,6 +129,24 @@ fn read(
         })?;
     }
     Ok(ScanResult { records, end: spans.end, arrived_ms })
+}
+
+/// The time after which retention may delete the segment with an offset; `None` if it never does. The age of a segment
+/// counts from its largest timestamp, and no later record may come to raise that.
+fn kept_until_ms(partition: &Partition, offset: i64, now_ms: i64) -> Option<i64> {
+    let retention_ms = retention_ms(partition)?;
+    let local = partition.view().and_then(|view| view.largest_timestamp_at(offset).ok()?);
+    let remote = || {
+        let segments = partition.remote.get()?.segments()?;
+        segments.readable_after(offset).next().map(|segment| segment.max_timestamp)
+    };
+    let largest_timestamp = local.or_else(remote).filter(|timestamp| *timestamp >= 0);
+    Some(largest_timestamp.unwrap_or(now_ms).saturating_add(retention_ms))
+}
+
+/// Whether a record ends with the headers that a broker gives a dead letter.
+fn is_letter(record: &Record<'_>) -> bool {
+    record.headers.iter().last().is_some_and(|header| header.key.starts_with(b"__dlq.errors."))
 }
 
 /// The value of the last header with the time of a record.
