@@ -1,7 +1,8 @@
-// The npm package kafka-rest, a client of Confluent's REST Proxy, produces to Klamm.
+// Clients of Confluent's REST Proxy produce to Klamm: the npm package kafka-rest, and those in producers.py.
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {createRequire} from 'node:module';
+import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {program, withNode} from './dev.js';
@@ -47,4 +48,13 @@ await withNode(async ({bootstrap, registry, rest}) => {
   const read = consume('kafka-avro-console-consumer', 'orders', '--property', `schema.registry.url=${registry}`);
   assert.deepEqual(read, ['{"total":1}', '{"total":2}', '{"total":3}']);
   console.log('passed  kafka-rest produces binary and Avro records');
+
+  const producers = fileURLToPath(new URL('producers.py', import.meta.url));
+  execFileSync(`${process.env.REST_PYTHON}/bin/python`, [producers, rest], {stdio: 'inherit', timeout: 60_000});
+  const withKeys = (/** @type {string} */ topic) =>
+    consume('kafka-console-consumer', topic, '--formatter-property', 'print.key=true', '--formatter-property', 'print.headers=true');
+  const totals = [1, 2, 3];
+  assert.deepEqual(withKeys('v2'), totals.map(total => `NO_HEADERS\t"ann"\t{"endpoint":"shop","payload":{"total":${total}}}`));
+  assert.deepEqual(withKeys('v3'), totals.map(total => `trace:7f\tann\t{"total":${total}}`));
+  console.log('passed  nlp-kafka-rest-api produces with v2, and kafka-mcp with v3');
 });

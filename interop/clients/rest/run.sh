@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# The REST API with a client of Confluent's REST Proxy, and its speed; see README.md.
+# The REST API with clients of Confluent's REST Proxy, and its speed; see README.md.
 source "$(dirname "$0")/../../lib/env.sh"
 here=$interop/clients/rest
-export REST_PACKAGES=$INTEROP_WORK/rest KLAMM_BIN
+export REST_PACKAGES=$INTEROP_WORK/rest REST_PYTHON=$INTEROP_WORK/rest-python KLAMM_BIN
 
 install_packages() {
   cmp -s "$here/package-lock.json" "$REST_PACKAGES/package-lock.json" && [[ -e $REST_PACKAGES/.done ]] && return
@@ -13,11 +13,23 @@ install_packages() {
   touch "$REST_PACKAGES/.done"
 }
 
+# The two clients import only requests. Their packages have further dependencies for other purposes.
+install_python_clients() {
+  local requests=requests==2.34.2 clients=(nlp-kafka-rest-api==1.0.0 kafka-mcp==0.3.0)
+  [[ $(cat "$REST_PYTHON/.installed" 2>/dev/null) == "$requests ${clients[*]}" ]] && return
+  rm -rf "$REST_PYTHON"
+  python3 -m venv "$REST_PYTHON"
+  fetch "$REST_PYTHON/bin/pip" -q install "$requests"
+  fetch "$REST_PYTHON/bin/pip" -q install --no-deps "${clients[@]}"
+  echo "$requests ${clients[*]}" >"$REST_PYTHON/.installed"
+}
+
 command -v npm >/dev/null || cannot_run "Node.js with npm is not installed"
 need_klamm
 case ${1:-client} in
   client)
     alone install_packages
+    alone install_python_clients
     node "$here/client.js"
     ;;
   speed) node "$here/speed.js" "${@:2}" ;;

@@ -50,7 +50,7 @@ fn v2_writes_where_javas_producer_would() {
         let (status, response) = produce(api, format, path, body.clone());
         assert_eq!((status, response["error_code"].as_i64().unwrap()), expected, "{response}");
     }
-    assert_eq!(ask(api, "GET", "/topics", "").1, json!(["orders"]));
+    assert_eq!(ask(api, "GET", "/topics", "").1, json!(["dlq.readers", "orders"]));
     let replicas = json!([{"broker": 1, "leader": true, "in_sync": true}]);
     let partition = json!({"partition": 7, "leader": 1, "replicas": replicas});
     assert_eq!(ask(api, "GET", "/topics/orders/partitions/7", "").1, partition);
@@ -69,7 +69,8 @@ fn v2_registers_and_uses_schemas_of_all_formats() {
         let records = json!([{"value": {"total": 7}}]);
         let (_, response) = write(json!({"value_schema": schema, "records": records}));
         let id = response["value_schema_id"].as_i64().unwrap_or_else(|| panic!("{response}")) as i32;
-        assert_eq!(write(json!({"value_schema_id": id, "records": records})).1["offsets"][0]["offset"], 1);
+        let quoted_id = json!({"value_schema_id": id.to_string(), "records": records});
+        assert_eq!(write(quoted_id).1["offsets"][0]["offset"], 1);
         let wrong = json!({"value_schema_id": id, "records": [{"value": {"total": "many"}}]});
         assert_eq!(write(wrong).1["error_code"], 42203);
         assert_eq!(write(json!({"value_schema": "{", "records": records})).1["error_code"], 42205);
@@ -96,7 +97,7 @@ fn v3_reports_each_record_of_a_body() {
     let answer = api.raw("POST", &format!("/kafka/v3/clusters/{id}/topics/orders/records"), &body);
     let reports: Vec<Value> = answer.text().lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let codes = Value::from_iter(reports.iter().map(|report| report["error_code"].clone()));
-    assert_eq!(codes, json!([200, 400, 40402, 200, 200, 200, 400]), "{}", answer.text());
+    assert_eq!(codes, json!([200, 400, 40403, 200, 200, 200, 400]), "{}", answer.text());
     let expected = json!({
         "error_code": 200, "cluster_id": id, "topic_name": "orders", "partition_id": 0, "offset": 0,
         "timestamp": "2026-01-31T12:00:00.000Z", "key": {"type": "STRING", "size": 3}, "value": {"type": "JSON", "size": 7},
@@ -107,5 +108,19 @@ fn v3_reports_each_record_of_a_body() {
     assert_eq!((&reports[4]["value"], &reports[5]["value"]["subject"]), (&latest, &json!("Order")));
     let jobs = Queue::create(api, "orders/readers", json!({})).take(4, json!({}));
     assert_eq!((&jobs[0]["headers"], &jobs[2]["value_base64"]), (&json!({"a": "1"}), &json!("AAAAAAEE")));
-    assert_eq!(ask(api, "POST", "/v3/clusters/other/topics/orders/records", "{}").0, 404);
+    assert_eq!(ask(api, "POST", "/v3/clusters/other/topics/orders/records", "{}").1["cluster_id"], id);
+}
+
+#[test]
+fn v3_describes_topics() {
+    let (_dev, apis) = start(&[]);
+    let get = |path: &str| ask(&apis[0], "GET", &format!("/v3/clusters/{path}"), "").1;
+    let id = get("")["data"][0]["cluster_id"].as_str().unwrap().to_owned();
+    assert_eq!(get(&format!("{id}/topics"))["data"], json!([]));
+    Queue::create(&apis[0], "orders/readers", json!({"partitions": 3, "dead_letter_topic": ""}));
+    let topic = get(&format!("{id}/topics/orders"));
+    assert!(topic["topic_name"] == "orders" && topic["partitions_count"] == 3, "{topic}");
+    assert_eq!(get(&format!("{id}/topics"))["data"], json!([topic]));
+    assert_eq!(get(&format!("{id}/topics/other"))["error_code"], 40403);
+    assert_eq!(get("other/topics")["error_code"], 404);
 }

@@ -3,7 +3,8 @@
 use klamm_client_core::runtime::now_ms;
 use serde_json::{Value, json};
 
-use super::harness::{Queue, ask, receipts, start};
+use super::harness::{Queue, ask, eventually, receipts, start};
+use crate::process::klamm;
 
 #[test]
 fn a_job_is_released_extended_acknowledged_or_rejected() {
@@ -32,6 +33,67 @@ fn a_job_is_released_extended_acknowledged_or_rejected() {
     assert_eq!((&letter["key"], &letter["value"]), (&json!("ann"), &json!({"n": 1})));
     assert_eq!(letter["headers"]["trace"], "7f");
     assert_eq!(letters.ok("acknowledge", receipts([&letter])), json!({"results": [{"ok": true}]}));
+}
+
+#[test]
+fn dead_jobs_are_kept_unless_the_queue_chooses_otherwise() {
+    let (_dev, apis) = start(&[]);
+    let queue = Queue::create(&apis[0], "mails/shop%3Asenders", json!({}));
+    queue.send(json!("job"));
+    queue.ok("reject", receipts([&queue.next()]));
+    let letters = Queue::create(&apis[0], "dlq.shop-senders/operators", json!({"dead_letter_topic": ""}));
+    assert_eq!(letters.next()["value"], "job");
+
+    // A later request without the field keeps each choice.
+    Queue::create(&apis[0], "mails/others", json!({"dead_letter_topic": "dlq.mails"}));
+    Queue::create(&apis[0], "mails/others", json!({}));
+    Queue::create(&apis[0], "dlq.shop-senders/operators", json!({}));
+    let (_, topics) = ask(&apis[0], "GET", "/topics", "");
+    let names = topics.as_array().unwrap().iter().filter_map(Value::as_str);
+    assert_eq!(
+        Vec::from_iter(names.filter(|name| name.starts_with("dlq."))),
+        ["dlq.mails", "dlq.shop-senders"]
+    );
+}
+
+#[test]
+fn a_letter_with_an_invalid_time_is_delivered_and_causes_no_further_letter() {
+    let (dev, apis) = start(&[]);
+    let queue = Queue::create(&apis[0], "mails/senders", json!({}));
+    let letters = Queue::create(&apis[0], "dlq.senders/senders", json!({}));
+    let producer = ["kafka-console-producer", "--topic", "mails", "--reader-property", "parse.headers=true"];
+    dev.tool(&producer, "klamm.deliver.at:tomorrow\t1\n");
+    assert!(queue.receive(json!({})).is_empty());
+    // With an order, the second job of a key shows that the broker has finished with the first.
+    Queue::create(&apis[0], "dlq.senders/senders", json!({"settings": {"klamm.share.order": "key"}}));
+    assert_eq!(letters.next()["headers"]["klamm.deliver.at"], "tomorrow");
+    letters.ok("send", json!({"jobs": [{"key": "k", "value": 2}, {"key": "k", "value": 3}]}));
+    letters.ok("reject", receipts([&letters.next()]));
+    assert_eq!(letters.next()["value"], 3);
+    assert_eq!(letters.ok("send", json!({"jobs": [{"value": 4}]}))["results"][0]["offset"], 3);
+}
+
+#[test]
+fn the_dead_letter_topic_takes_the_largest_job_of_its_queue() {
+    let (_dev, apis) = start(&["--override", "errors.deadletterqueue.topic.name.prefix="]);
+    Queue::create(&apis[0], "mails/senders", json!({}));
+    Queue::create(&apis[0], "mails/senders", json!({"topic_settings": {"max.message.bytes": 3_000_000}}));
+    eventually("the limit is raised", || {
+        ask(&apis[0], "GET", "/topics/dlq.senders", "").1["configs"]["max.message.bytes"] == "3004096"
+    });
+}
+
+#[test]
+fn a_cluster_without_dead_letters_has_only_queues_that_want_none() {
+    let (dev, apis) = start(&[]);
+    let mut features = klamm();
+    features.args(["kafka-features", "--bootstrap-server", &dev.bootstrap]);
+    assert!(features.args(["downgrade", "--feature", "share.version=1"]).output().unwrap().status.success());
+    eventually("the request is refused", || {
+        let (status, response) = ask(&apis[0], "PUT", "/queues/a/a", r#"{"dead_letter_topic": "dlq.a"}"#);
+        status == 409 && response["message"].as_str().unwrap().contains("share.version=2")
+    });
+    Queue::create(&apis[0], "mails/senders", json!({"dead_letter_topic": ""}));
 }
 
 #[test]
@@ -134,6 +196,7 @@ fn a_refused_put_says_what_to_do() {
     for (path, body, expected, advice) in [
         ("/queues/faxes/senders", json!({"dead_letter_topic": "dlq.faxes"}), 409, "belongs to the group"),
         ("/queues/mails/senders", json!({"partitions": 1}), 409, "cannot be removed"),
+        ("/queues/dlq.others/others", json!({}), 400, "give another one as dead_letter_topic"),
         ("/queues/mails/senders", long_lock, 400, "set klamm.share.lock.duration.ms"),
     ] {
         let (status, response) = ask(&apis[0], "PUT", path, &body.to_string());

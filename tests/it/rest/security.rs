@@ -2,6 +2,7 @@
 
 use std::net::Ipv4Addr;
 
+use klamm_base::base64;
 use serde_json::json;
 
 use super::harness::{Dev, Queue, ask, eventually, receipts, start};
@@ -56,6 +57,35 @@ fn the_logins_and_acls_of_the_cluster_apply() {
     );
     let remote = app.through(&app.api.sent_from(Ipv4Addr::new(127, 0, 0, 7)));
     eventually("the ACL for the host applies", || remote.post("receive", json!({})).0 == 403);
+}
+
+#[test]
+fn a_worker_logs_in_with_a_token() {
+    let overrides = [
+        "listeners=PLAINTEXT://localhost:0,USERS://localhost:0,CONTROLLER://localhost:0",
+        "advertised.listeners=PLAINTEXT://localhost:0,USERS://localhost:0",
+        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms=OAUTHBEARER",
+        "listener.name.users.oauthbearer.sasl.jaas.config=\
+         org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
+         unsecuredLoginStringClaim_sub=\"node\";",
+        "klamm.rest.sasl.listener=users",
+        "klamm.rest.allow.anonymous=false",
+    ];
+    let (_dev, apis) = start(&Vec::from_iter(overrides.iter().flat_map(|it| ["--override", it])));
+    let with_token = |expires: u64| {
+        let parts = [json!({"alg": "none"}), json!({"sub": "ann", "exp": expires})];
+        let token = parts.map(|part| base64::encode_url(part.to_string().as_bytes()) + ".").concat();
+        apis[0].with("authorization", &format!("Bearer {token}"))
+    };
+    let guest = apis[0].with("authorization", "").raw("GET", "/topics", "");
+    assert_eq!(guest.field("www-authenticate"), Some("Bearer realm=\"REST API\""));
+    let queue = Queue::create(&with_token(1 << 33), "mails/senders", json!({}));
+    queue.send(json!(1));
+    let job = queue.next();
+    queue.through(&with_token(1)).refused("acknowledge", receipts([&job]), (401, "unauthenticated"));
+    // A worker may renew its token during a job.
+    queue.through(&with_token((1 << 33) + 1)).ok("acknowledge", receipts([&job]));
 }
 
 #[test]

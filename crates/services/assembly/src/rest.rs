@@ -106,6 +106,15 @@ impl LocalNode for NodeAccounts {
         (config.cleanup_delete && config.retention_ms >= 0).then_some(config.retention_ms)
     }
 
+    fn message_bytes_max(&self, topic: &str) -> i32 {
+        let node = &self.0.node;
+        node.settings().topic_config(Services(node).image().configs.topic(topic)).max_message_bytes
+    }
+
+    fn writes_dead_letters(&self) -> bool {
+        Services(&self.0.node).image().features.level("share.version") >= 2
+    }
+
     fn dead_letter_prefix(&self) -> Arc<str> {
         self.0.node.settings().groups.share.dead_letter_topic_prefix.clone()
     }

@@ -75,6 +75,11 @@ impl Fault {
         Fault { proxy_code, ..self }
     }
 
+    /// v3 has one code for a missing topic and a missing partition, where v2 has two.
+    pub fn in_v3(self) -> Fault {
+        if matches!(self.proxy_code, 40401 | 40402) { self.with_proxy_code(40403) } else { self }
+    }
+
     /// Puts what has failed in front of the message.
     pub fn context(self, what: impl Display) -> Fault {
         Fault { message: format!("{what}: {}", self.message), ..self }

@@ -130,7 +130,8 @@ impl<'a> Fields<'a> {
         T: std::str::FromStr + PartialOrd + Display,
     {
         self.read(name, |json| {
-            let number = json.0.parse().ok().filter(|number| range.contains(number));
+            // Scripts for the REST Proxy often put quotes around numbers.
+            let number = json.0.trim_matches('"').parse().ok().filter(|number| range.contains(number));
             number.ok_or_else(|| {
                 Fault::invalid(format!("it must be an integer from {} to {}", range.start(), range.end()))
             })

@@ -39,6 +39,12 @@ pub trait LocalNode: Send + Sync {
     /// The age at which the topic's records are deleted, if there is one.
     fn retention_ms(&self, topic: &str) -> Option<i64>;
 
+    /// The topic's `max.message.bytes`, or the brokers' default if it does not exist.
+    fn message_bytes_max(&self, topic: &str) -> i32;
+
+    /// Whether the cluster's `share.version` has dead letters.
+    fn writes_dead_letters(&self) -> bool;
+
     /// The value of `errors.deadletterqueue.topic.name.prefix`.
     fn dead_letter_prefix(&self) -> Arc<str>;
 

@@ -17,7 +17,7 @@ pub const OPENAPI: &str = include_str!("openapi.json");
 pub type Handler = for<'a> fn(&'a Call<'a>) -> Pin<Box<dyn Future<Output = Result<Response>> + 'a>>;
 pub type Parameters = Vec<(&'static str, String)>;
 
-const ROUTES: [(Method, &str, Handler); 17] = [
+const ROUTES: [(Method, &str, Handler); 19] = [
     (Post, "/queues/{topic}/{group}/receive", |call| Box::pin(receive::receive(call))),
     (Post, "/queues/{topic}/{group}/acknowledge", |call| Box::pin(settle::acknowledge(call))),
     (Post, "/queues/{topic}/{group}/send", |call| Box::pin(send::send(call))),
@@ -35,6 +35,8 @@ const ROUTES: [(Method, &str, Handler); 17] = [
     (Get, "/brokers", |call| Box::pin(metadata::brokers(call))),
     (Get, "/v3/clusters", |call| Box::pin(metadata::clusters(call))),
     (Get, "/v3/clusters/{cluster}", |call| Box::pin(metadata::cluster(call))),
+    (Get, "/v3/clusters/{cluster}/topics", |call| Box::pin(metadata::cluster_topics(call))),
+    (Get, "/v3/clusters/{cluster}/topics/{topic}", |call| Box::pin(metadata::cluster_topic(call))),
 ];
 
 pub fn find(method: Method, path: &str) -> Result<(Handler, Parameters)> {

@@ -1,8 +1,11 @@
 //! The routes that describe topics, partitions, brokers and the cluster.
 
+use klamm_client_core::ErrorCode;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::nodes::describe_cluster;
-use klamm_client_core::admin::topics::{PartitionDescription, describe_topics, list_topics};
+use klamm_client_core::admin::topics::{
+    PartitionDescription, TopicDescription, describe_topics, list_topics,
+};
 use klamm_http::{Response, Status};
 use serde_json::{Map, Value, json};
 
@@ -66,8 +69,30 @@ pub async fn cluster(call: &Call<'_>) -> Result<Response> {
     Ok(ok(call, &described_cluster(call).await?))
 }
 
+pub async fn cluster_topics(call: &Call<'_>) -> Result<Response> {
+    check_cluster(call)?;
+    let listed = list_topics(&call.caller.cluster).await?;
+    let names = Vec::from_iter(listed.into_iter().filter(|topic| !topic.is_internal).map(|topic| topic.name));
+    let mut topics = Vec::new();
+    for (name, described) in describe_topics(&call.caller.cluster, &names, PAGE_PARTITIONS).await? {
+        match described {
+            // The topic was deleted after it was listed.
+            Err(fault) if fault.error_code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
+            described => topics.push(topic_in_v3(call, &name, &described?)),
+        }
+    }
+    let metadata = json!({"self": topics_url(call), "next": null});
+    Ok(ok(call, &json!({"kind": "KafkaTopicList", "metadata": metadata, "data": topics})))
+}
+
+pub async fn cluster_topic(call: &Call<'_>) -> Result<Response> {
+    check_cluster(call)?;
+    let topic = described_topic(call).await.map_err(Fault::in_v3)?;
+    Ok(ok(call, &topic_in_v3(call, call.parameter("topic"), &topic)))
+}
+
 /// Refuses a path with the id of another cluster.
-pub fn check_cluster(call: &Call<'_>) -> Result<()> {
+fn check_cluster(call: &Call<'_>) -> Result<()> {
     let own = &call.context.options.cluster_id;
     match call.parameter("cluster") {
         asked if asked == own => Ok(()),
@@ -95,17 +120,45 @@ async fn described_cluster(call: &Call<'_>) -> Result<Value> {
     }))
 }
 
+/// It has links for the same reason as the cluster.
+fn topic_in_v3(call: &Call<'_>, name: &str, topic: &TopicDescription) -> Value {
+    let id = &call.context.options.cluster_id;
+    let url = format!("{}/{name}", topics_url(call));
+    let link = |path: &str| json!({"related": format!("{url}/{path}")});
+    json!({
+        "kind": "KafkaTopic",
+        "metadata": {"self": url, "resource_name": format!("crn:///kafka={id}/topic={name}")},
+        "cluster_id": id,
+        "topic_name": name,
+        "is_internal": topic.is_internal,
+        "replication_factor": topic.partitions.first().map_or(0, |partition| partition.replicas.len()),
+        "partitions_count": topic.partitions.len(),
+        "partitions": link("partitions"),
+        "configs": link("configs"),
+        "partition_reassignments": link("partitions/-/reassignment"),
+    })
+}
+
+fn topics_url(call: &Call<'_>) -> String {
+    format!("{}/{}/topics", clusters_url(call), call.context.options.cluster_id)
+}
+
 fn clusters_url(call: &Call<'_>) -> String {
     let scheme = if call.request.peer.is_encrypted { "https" } else { "http" };
     format!("{scheme}://{}/v3/clusters", call.request.head.host.as_deref().unwrap_or("localhost"))
 }
 
-async fn described_partitions(call: &Call<'_>) -> Result<Vec<Value>> {
+async fn described_topic(call: &Call<'_>) -> Result<TopicDescription> {
     let topic = call.caller.topic(call.parameter("topic"), false).await?;
     let names = std::slice::from_ref(&topic.name);
     let described = describe_topics(&call.caller.cluster, names, PAGE_PARTITIONS).await?;
     let described = described.into_values().next().transpose()?;
-    Ok(described.iter().flat_map(|topic| &topic.partitions).map(partition_json).collect())
+    described
+        .ok_or_else(|| Fault::new(Kind::Unavailable, "the broker has not described the topic; try again"))
+}
+
+async fn described_partitions(call: &Call<'_>) -> Result<Vec<Value>> {
+    Ok(described_topic(call).await?.partitions.iter().map(partition_json).collect())
 }
 
 fn partition_json(partition: &PartitionDescription) -> Value {

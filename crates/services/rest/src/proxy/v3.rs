@@ -8,7 +8,6 @@ use klamm_client_core::registry::Format;
 use klamm_http::{Response, Status};
 use serde_json::{Value, json};
 
-use super::metadata::check_cluster;
 use super::schemas::{self, DATA_FIELDS, Wanted};
 use crate::call::{Call, JSON};
 use crate::callers::RegisteredSchema;
@@ -35,14 +34,14 @@ struct Reader<'a> {
     has_refreshed: bool,
 }
 
+/// The REST Proxy takes any cluster id here. So a producer can move to Klamm with only a new address.
 pub async fn produce(call: &Call<'_>) -> Result<Response> {
-    check_cluster(call)?;
     let mut rest = call.text()?;
     if rest.trim().is_empty() {
         return Err(Fault::invalid("the body has no record").with_proxy_code(422));
     }
     let topic = call.parameter("topic");
-    call.caller.topic(topic, call.context.options.node.creates_topics()).await?;
+    call.caller.topic(topic, call.context.options.node.creates_topics()).await.map_err(Fault::in_v3)?;
     let mut reader = Reader { call, topic, failures: HashMap::new(), has_refreshed: false };
     let mut drafts = Vec::new();
     let mut summaries = Vec::new();
@@ -66,7 +65,7 @@ pub async fn produce(call: &Call<'_>) -> Result<Response> {
     for summary in summaries {
         let report = match summary.map(|summary| (summary, results.next())) {
             Ok((summary, Some(Ok(delivered)))) => report(call, delivered, summary),
-            Ok((_, Some(Err(fault)))) | Err(fault) => fault.to_proxy_json(),
+            Ok((_, Some(Err(fault)))) | Err(fault) => fault.in_v3().to_proxy_json(),
             Ok((_, None)) => unreachable!("each draft has a result"),
         };
         body.push_str(&format!("{report}\r\n"));

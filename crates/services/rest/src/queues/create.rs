@@ -13,13 +13,12 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::spreading::{SPREADING_TIME_MAX, wait_for_settings};
-use super::{OFFSET_RESET, SCHEDULE, group_of, subscription};
+use super::{OFFSET_RESET, SCHEDULE, group_of, letters, subscription};
 use crate::call::{Call, json_response};
 use crate::fault::{Fault, Kind, Result};
 use crate::json::{Json, excerpt};
 
 pub const FIELDS: &[&str] = &["partitions", "dead_letter_topic", "settings", "topic_settings"];
-const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 /// Without these, a group would skip the waiting jobs, and ignore the times of the others.
 const DEFAULTS: [(&str, &str); 2] = [(OFFSET_RESET, "earliest"), (SCHEDULE, "true")];
 
@@ -30,14 +29,17 @@ pub async fn create(call: &Call<'_>) -> Result<Response> {
     let topic_settings = fields.read("topic_settings", properties)?.unwrap_or_default();
     let dead_letter_topic = fields.read("dead_letter_topic", Json::text)?;
     let given = fields.read("settings", properties)?.unwrap_or_default();
-    let settings = group_changes(call, given, dead_letter_topic.as_deref())?;
+    let settings = group_changes(call, given.clone(), dead_letter_topic.as_deref())?;
     // Checked first, so that a wrong setting leaves no topic behind.
     alter(call, ResourceType::Group, group, &settings, true).await.map_err(with_lock_advice)?;
     let topic = ensure_topic(call, call.parameter("topic"), partitions, &topic_settings).await?;
-    if let Some(name) = &dead_letter_topic {
-        let takes_letters = [("errors.deadletterqueue.group.enable".to_owned(), "true".to_owned())];
-        ensure_topic(call, name, None, &Properties::from_iter(takes_letters)).await?;
+    if let Some((name, changes)) = letters::topic_changes(call, &settings, &topic_settings) {
+        ensure_topic(call, &name, None, &changes)
+            .await
+            .map_err(|fault| letters::with_advice(fault, &name))?;
     }
+    // Defaults must not replace what another request has set while the topics were created.
+    let settings = group_changes(call, given, dead_letter_topic.as_deref())?;
     alter(call, ResourceType::Group, group, &settings, false).await?;
     wait_for_settings(call, group, &settings).await?;
     subscription::subscribe(call, group).await?;
@@ -73,40 +75,12 @@ fn group_changes(
     mut given: Properties,
     dead_letter_topic: Option<&str>,
 ) -> Result<Properties> {
-    let group = call.parameter("group");
-    let present = call.context.options.node.group_settings(group);
-    let mut defaults = DEFAULTS.to_vec();
-    if let Some(name) = dead_letter_topic {
-        check_dead_letter_topic(call, name)?;
-        if given.insert(DEAD_LETTER_TOPIC.to_owned(), name.to_owned()).is_some() {
-            return Err(Fault::invalid(format!("give either dead_letter_topic or {DEAD_LETTER_TOPIC}")));
-        }
-        if let Some(other) = present.get(DEAD_LETTER_TOPIC).filter(|it| !["", name].contains(&it.trim())) {
-            let message = format!(
-                "group {group} has the dead-letter topic {other}, which belongs to the group and serves all its topics; \
-                 to change it for all of them, give {DEAD_LETTER_TOPIC} in settings"
-            );
-            return Err(Fault::new(Kind::Conflict, message));
-        }
-        defaults.push(("errors.deadletterqueue.copy.record.enable", "true"));
-    }
-    for (name, value) in defaults.into_iter().filter(|(name, _)| !present.contains_key(*name)) {
+    let present = call.context.options.node.group_settings(call.parameter("group"));
+    letters::choose(call, dead_letter_topic, &present, &mut given)?;
+    for (name, value) in DEFAULTS.into_iter().filter(|(name, _)| !present.contains_key(*name)) {
         given.entry(name.to_owned()).or_insert_with(|| value.to_owned());
     }
     Ok(given)
-}
-
-/// The brokers would take any name, and complain only at the first dead job.
-fn check_dead_letter_topic(call: &Call<'_>, name: &str) -> Result<()> {
-    let prefix = call.context.options.node.dead_letter_prefix();
-    let cause = match name {
-        _ if !name.starts_with(&*prefix) => {
-            format!("must begin with {prefix} (errors.deadletterqueue.topic.name.prefix)")
-        }
-        _ if name == call.parameter("topic") => "must not be the topic of the queue".to_owned(),
-        _ => return Ok(()),
-    };
-    Err(Fault::invalid(format!("dead_letter_topic: it {cause}")))
 }
 
 async fn alter(

@@ -4,7 +4,7 @@
 //! - the routes: `create`, `send`, `receive`, and `settle` for those that take receipts
 //! - `job`: jobs as JSON; `receipt`: the text that stands for a lock; `results`: the response to a batch
 //! - `lease`: fetches; `acquire`: locks jobs; `acquired`: finds their records; `waiting`: waits for jobs
-//! - `actions`: changes locked jobs; `subscription`: makes the group know the topic
+//! - `actions`: changes locked jobs; `subscription`: makes the group know the topic; `letters`: its dead-letter topic
 //! - `promises`: refuses delays that would not be kept; `spreading`: waits until the leaders have the group's settings
 
 mod acquire;
@@ -13,6 +13,7 @@ mod actions;
 pub mod create;
 pub mod job;
 mod lease;
+mod letters;
 mod promises;
 mod receipt;
 pub mod receive;
@@ -33,6 +34,8 @@ use crate::fault::{Fault, Kind, Result};
 
 const OFFSET_RESET: &str = "share.auto.offset.reset";
 const SCHEDULE: &str = "klamm.share.schedule.enable";
+const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+const COPIES_RECORDS: &str = "errors.deadletterqueue.copy.record.enable";
 /// Minimum time of a lock. A shorter one is most likely a number of seconds.
 const LOCK_MIN_MS: i32 = 1000;
 /// Maximum size of the name of a group, which each receipt contains.

@@ -1,5 +1,5 @@
 //! Waits until the leaders have the settings of a group. A leader that lags would choose the wrong start for the group,
-//! or deliver a job early.
+//! deliver a job early, or drop a dead one.
 
 use std::time::Duration;
 
@@ -10,12 +10,16 @@ use klamm_wire::DescribeConfigsRequest;
 use klamm_wire::describe_configs::DescribeConfigsResource;
 use tokio::time::{Instant, sleep};
 
-use super::{NEW_SETTINGS_TIME, OFFSET_RESET, RETRY_PAUSE, SCHEDULE, lease, topic_of};
+use super::{
+    COPIES_RECORDS, DEAD_LETTER_TOPIC, NEW_SETTINGS_TIME, OFFSET_RESET, RETRY_PAUSE, SCHEDULE, lease,
+    topic_of,
+};
 use crate::call::Call;
 use crate::fault::{Fault, Kind, Result};
 
 /// Maximum time until the nodes know a new topic or setting.
 pub const SPREADING_TIME_MAX: Duration = Duration::from_secs(15);
+const AWAITED: [&str; 4] = [OFFSET_RESET, SCHEDULE, DEAD_LETTER_TOPIC, COPIES_RECORDS];
 
 /// `changes` are those of this request, which this node may not know yet either.
 pub async fn wait_for_settings(call: &Call<'_>, group: &str, changes: &Properties) -> Result<()> {
@@ -24,13 +28,17 @@ pub async fn wait_for_settings(call: &Call<'_>, group: &str, changes: &Propertie
         // Read in each round, because this node may be the one that lags.
         let present = call.context.options.node.group_settings(group);
         let effective = |name: &'static str| Some((name, changes.get(name).or(present.get(name))?.trim()));
-        let wanted = Vec::from_iter([OFFSET_RESET, SCHEDULE].into_iter().filter_map(effective));
+        let wanted = Vec::from_iter(AWAITED.into_iter().filter_map(effective));
         if wanted.is_empty() {
             return Ok(());
         }
+        // The next request at this node must see them too, or it would replace them by defaults.
+        let are_known_here =
+            wanted.iter().all(|(name, value)| present.get(*name).is_some_and(|it| it.trim() == *value));
         let topic = topic_of(call).await?;
         let cause = match first_lagging(call, group, lease::by_leader(&topic).into_keys(), &wanted).await {
-            Ok(None) => return Ok(()),
+            Ok(None) if are_known_here => return Ok(()),
+            Ok(None) => "this node has not got the settings of the group".to_owned(),
             Ok(Some(leader)) => format!("node {leader} has not got the settings of the group"),
             // A worker needs no right to see the settings, so it can only allow the usual time.
             Err(fault) if fault.error_code() == Some(ErrorCode::GroupAuthorizationFailed) => {

@@ -82,9 +82,9 @@ pub const STEPS: &[Step] = &[
     },
     Step {
         name: "rest",
-        meaning: "a client of Confluent's REST Proxy produces over HTTP",
-        needs: &[Need::Node, Need::Klamm],
-        seconds: 5,
+        meaning: "clients of Confluent's REST Proxy produce over HTTP",
+        needs: &[Need::Node, Need::Python, Need::Klamm],
+        seconds: 15,
         covers: &["crates/services/rest", "crates/services/assembly/src/rest.rs"],
         run: Run::Suite { folder: "clients/rest", arguments: &[], variables: &[] },
     },
