@@ -25,6 +25,8 @@ pub struct ScanRequest {
     pub arrived_ms: Option<i64>,
     /// The leader only looks which records exist.
     pub is_verification: bool,
+    /// Whether a record whose time is not kept gets a dead letter. Otherwise it waits.
+    pub writes_letters: bool,
     /// The end of the log when the request was made.
     log_end: i64,
     /// Identifies the index that has asked.
@@ -109,6 +111,7 @@ impl SharePartition {
             records_max: capacity - index.records(),
             arrived_ms: (!self.scanning.has_caught_up).then_some(self.scanning.arrived_ms),
             is_verification: false,
+            writes_letters: self.config.dead_letter_topic.is_some(),
             log_end,
             generation: self.scanning.generation,
         };
@@ -135,7 +138,7 @@ impl SharePartition {
         for scanned in result.records.iter().filter(|scanned| scanned.last >= from) {
             let first = scanned.first.max(offset);
             self.skip_scanned(offset, first - 1);
-            self.add_records(Scanned { first, ..*scanned }, &request.config, now);
+            self.add_records(Scanned { first, ..*scanned }, request, now);
             offset = scanned.last + 1;
         }
         self.skip_scanned(offset, result.end - 1);
@@ -158,7 +161,7 @@ impl SharePartition {
     }
 
     /// Adds records that were read ahead to the index, each part according to its state.
-    fn add_records(&mut self, mut records: Scanned, config: &QueueConfig, now: Now) {
+    fn add_records(&mut self, mut records: Scanned, request: &ScanRequest, now: Now) {
         while records.first <= records.last {
             let piece = self.piece(records.first, records.last);
             let mut part = Scanned { last: piece.last, ..records };
@@ -174,7 +177,7 @@ impl SharePartition {
                 (PieceKind::InFlight, Some(index)) => index.add_in_flight(part, now.wall_ms),
                 (PieceKind::Dead, Some(index)) => index.add_in_flight(part, i64::MAX),
                 (PieceKind::Available { count }, _) => {
-                    part.last = self.add_available(part, count, config, now)
+                    part.last = self.add_available(part, count, request, now)
                 }
             }
             records.first = part.last + 1;
@@ -183,7 +186,7 @@ impl SharePartition {
 
     /// Adds the first of these records that have the same back-off, and returns the last offset that it has added.
     /// `count` is the number of their past deliveries.
-    fn add_available(&mut self, mut records: Scanned, count: i16, config: &QueueConfig, now: Now) -> i64 {
+    fn add_available(&mut self, mut records: Scanned, count: i16, request: &ScanRequest, now: Now) -> i64 {
         let backoff = self.backoffs.at_or_after(records.first);
         let backoff_end_ms = match backoff {
             Some(hold) if hold.first <= records.first => {
@@ -194,7 +197,7 @@ impl SharePartition {
                 records.last = backoff.map_or(records.last, |hold| records.last.min(hold.first - 1));
                 // A coordinator of Kafka does not store the end of a back-off, so it begins again.
                 if count > 0 {
-                    now.wall_ms.saturating_add(backoff_ms(config, count, records.first))
+                    now.wall_ms.saturating_add(backoff_ms(&request.config, count, records.first))
                 } else {
                     0
                 }
@@ -205,7 +208,7 @@ impl SharePartition {
         let mut cause = None;
         if let Some(flaw) = records.flaw {
             self.flawed.add(flaw, records.first, size);
-            let can_die = self.config.dead_letter_topic.is_some() && self.has_room_for(size);
+            let can_die = request.writes_letters && self.has_room_for(size);
             cause = can_die.then_some(DeadCause::Time(Some(flaw)));
         }
         let Some(index) = &mut self.index else { return records.last };

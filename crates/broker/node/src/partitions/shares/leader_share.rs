@@ -143,6 +143,11 @@ impl LeaderShare {
         LeaderShare { key, topic, led_since, state: Mutex::new(leader), upcoming: Mutex::new(upcoming) }
     }
 
+    /// Whether dead records get letters. Those in the group's own dead-letter topic do not.
+    pub fn writes_letters(&self, partition: &SharePartition) -> bool {
+        partition.config().dead_letter_topic.as_deref().is_some_and(|name| name != &*self.topic)
+    }
+
     /// Topic and partition, for the log.
     pub fn name(&self) -> String {
         format!("{}-{}", self.topic, self.key.partition)

@@ -160,3 +160,14 @@ fn a_shorter_retention_is_reported_before_it_removes_a_job() {
         assert_eq!(shares.log().contains("further away than retention.ms"), is_reported);
     }
 }
+
+#[test]
+fn an_invalid_time_in_the_own_dead_letter_topic_holds_its_job() {
+    let broker = [("errors.deadletterqueue.topic.name.prefix", "")];
+    let group = [("klamm.share.schedule.enable", "true"), ("errors.deadletterqueue.topic.name", "t")];
+    let mut shares =
+        Shares::new(&broker, &[("errors.deadletterqueue.group.enable", "true")]).and_group(&group);
+    shares.produce_jobs(BatchOptions::default(), &[(None, "v", Some("tomorrow".to_owned()))]);
+    pass(&mut shares.sim, 3_000);
+    assert_eq!(shares.offsets().unwrap().klamm_counts[0].backlog[0].held, 1);
+}

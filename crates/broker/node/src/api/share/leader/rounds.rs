@@ -100,8 +100,7 @@ async fn read_oldest(share: Arc<LeaderShare>, partition: Arc<Partition>, offset:
 fn report(replicas: &ReplicaManager, share: &LeaderShare, now: Now) {
     let Some(metrics) = replicas.shares.metrics_of(share, now.wall_ms) else { return };
     let mut leader = share.state.lock();
-    let has_dead_letters =
-        leader.active().is_ok_and(|partition| partition.config().dead_letter_topic.is_some());
+    let has_dead_letters = leader.active().is_ok_and(|partition| share.writes_letters(partition));
     let watch = &mut leader.watch;
     if now.mono < watch.quiet_until {
         return;

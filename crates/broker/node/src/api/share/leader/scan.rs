@@ -47,7 +47,11 @@ pub async fn run(replicas: Arc<ReplicaManager>, share: Arc<LeaderShare>) {
 }
 
 /// Reads the next part of the log, and adds it to the index.
-async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanRequest) -> Result<(), ErrorCode> {
+async fn step(
+    replicas: &ReplicaManager,
+    share: &LeaderShare,
+    mut request: ScanRequest,
+) -> Result<(), ErrorCode> {
     let partition = partition_of(replicas, share)?;
     let limits = replicas.batch_limits.for_reading();
     let now_ms = replicas.common.host.clock.wall_ms();
@@ -62,6 +66,7 @@ async fn step(replicas: &ReplicaManager, share: &LeaderShare, request: ScanReque
         let Ok(partition) = leader.active() else { return Ok(()) };
         match read {
             Ok(result) => {
+                request.writes_letters = share.writes_letters(partition);
                 partition.add_scanned(&request, &result, now);
                 Ok(())
             }
