@@ -147,6 +147,9 @@ fn a_job_that_died_for_its_time_runs_early_only_on_request() {
     let has_time = |record: &Value| record["headers"].to_string().contains("klamm.deliver.at");
     assert_eq!(Vec::from_iter(records(&dev, 0).iter().map(has_time)), [true, false]);
     assert_eq!(values(&dev, 0), [&later, "tomorrow"]);
+
+    write(&dev, "dlq.mails -p 0", letter(52, Some("was run early"), &[("klamm.deliver.at", &later)]));
+    assert!(dev.fails("group redrive mailers").contains("They wait for this time again"));
 }
 
 #[test]

@@ -22,6 +22,8 @@ pub struct Job {
     pub may_lack_headers: bool,
     /// The job has died for a time that it still has.
     pub may_die_again: bool,
+    /// The job was started before its time, which it still has.
+    pub waits_again: bool,
 }
 
 /// What the header `klamm.deliver.at` says.

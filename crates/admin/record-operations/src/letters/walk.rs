@@ -163,6 +163,7 @@ impl<'a> Walk<'a> {
             record,
             may_lack_headers,
             may_die_again: false,
+            waits_again: false,
         };
         self.check(letter, job).await.map(Some)
     }
@@ -231,7 +232,8 @@ impl<'a> Walk<'a> {
                     job,
                 );
             }
-            Schedule::Later => job.may_die_again = has_died_for_time,
+            Schedule::Later if has_died_for_time => job.may_die_again = true,
+            Schedule::Later => job.waits_again = target.keeps_schedules,
             Schedule::Invalid => {}
         }
         if !self.sizes.admit(cluster, &job).await? {

@@ -15,12 +15,14 @@ const READERS_MAX: usize = 10;
 pub struct Doubts {
     may_lack_headers: usize,
     may_die_again: usize,
+    wait_again: usize,
 }
 
 impl Doubts {
     pub fn count(&mut self, job: &Job) {
         self.may_lack_headers += usize::from(job.may_lack_headers);
         self.may_die_again += usize::from(job.may_die_again);
+        self.wait_again += usize::from(job.waits_again);
     }
 
     pub fn warnings(&self, target: &Target) -> Vec<String> {
@@ -31,6 +33,11 @@ impl Doubts {
                 "Jobs that have died for their klamm.deliver.at",
                 "They keep this time, and die again if it is still too late for the group or the topic. With --now they \
                  run at once.",
+            ),
+            (
+                self.wait_again,
+                "Jobs that were started before their klamm.deliver.at",
+                "They wait for this time again. With --now they run at once.",
             ),
             (
                 self.may_lack_headers,

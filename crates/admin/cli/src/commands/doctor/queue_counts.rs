@@ -55,8 +55,9 @@ pub fn examine(name: &str, id: &str, partition: &TopicPartition, counts: &ShareR
                 "{id} has found a time beyond the retention or klamm.share.delay.max.ms in {}",
                 jobs(late_schedules)
             ),
-            "Raise the topic's retention.ms, or that setting of the group. Such a job becomes a dead letter. Without a \
-             dead-letter topic it keeps waiting, and retention may delete it.",
+            "Raise the topic's retention.ms, or that setting of the group. Such a job becomes a dead letter, which \
+             `klamm group redrive GROUP` sends back. Without a dead-letter topic it keeps waiting, and retention may \
+             delete it. The number includes finished jobs until the partition's leader changes or restarts.",
         ),
     ];
     let present = findings.into_iter().filter(|(is_present, ..)| *is_present);
