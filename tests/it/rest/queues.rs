@@ -74,9 +74,10 @@ fn a_letter_with_an_invalid_time_is_delivered_and_causes_no_further_letter() {
 }
 
 #[test]
-fn the_dead_letter_topic_takes_the_largest_job_of_its_queue() {
+fn the_dead_letter_topic_follows_the_retention_and_the_largest_job_of_its_queue() {
     let (_dev, apis) = start(&["--override", "errors.deadletterqueue.topic.name.prefix="]);
-    Queue::create(&apis[0], "mails/senders", json!({}));
+    Queue::create(&apis[0], "mails/senders", json!({"topic_settings": {"retention.ms": -1}}));
+    assert_eq!(ask(&apis[0], "GET", "/topics/dlq.senders", "").1["configs"]["retention.ms"], "-1");
     Queue::create(&apis[0], "mails/senders", json!({"topic_settings": {"max.message.bytes": 3_000_000}}));
     eventually("the limit is raised", || {
         ask(&apis[0], "GET", "/topics/dlq.senders", "").1["configs"]["max.message.bytes"] == "3004096"
@@ -192,10 +193,12 @@ fn a_refused_put_says_what_to_do() {
     for _ in 0..2 {
         Queue::create(&apis[0], "mails/senders", json!({"partitions": 2, "dead_letter_topic": "dlq.mails"}));
     }
+    Queue::create(&apis[0], "dlq.keyed/senders", json!({"topic_settings": {"cleanup.policy": "compact"}}));
     let long_lock = json!({"settings": {"share.record.lock.duration.ms": 3_600_000}});
     for (path, body, expected, advice) in [
         ("/queues/faxes/senders", json!({"dead_letter_topic": "dlq.faxes"}), 409, "belongs to the group"),
         ("/queues/mails/senders", json!({"partitions": 1}), 409, "cannot be removed"),
+        ("/queues/mails/keyed", json!({}), 400, "it is compacted"),
         ("/queues/dlq.others/others", json!({}), 400, "give another one as dead_letter_topic"),
         ("/queues/mails/senders", long_lock, 400, "set klamm.share.lock.duration.ms"),
     ] {

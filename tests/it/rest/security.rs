@@ -41,6 +41,10 @@ fn the_logins_and_acls_of_the_cluster_apply() {
     eventually("the user can release", || app.post("release", receipts([&locked])).0 == 200);
     app.ok("acknowledge", receipts([&app.next()]));
     assert_eq!(ask(&app.api, "PUT", &app.path, r#"{"settings": {"klamm.share.order": "key"}}"#).0, 403);
+    allow(&dev, "--operation AlterConfigs --group senders");
+    eventually("a dead-letter topic that is ready needs no right", || {
+        ask(&app.api, "PUT", &app.path, r#"{"dead_letter_topic": "dlq.senders"}"#).0 == 200
+    });
 
     dev.tool(
         &[

@@ -100,6 +100,11 @@ impl LocalNode for NodeAccounts {
         Services(&self.0.node).image().configs.group(group).clone()
     }
 
+    fn topic_settings(&self, topic: &str) -> Option<Properties> {
+        let image = Services(&self.0.node).image();
+        image.topics.id(topic).map(|_| image.configs.topic(topic).clone())
+    }
+
     fn retention_ms(&self, topic: &str) -> Option<i64> {
         let node = &self.0.node;
         let config = node.settings().topic_config(Services(node).image().configs.topic(topic));

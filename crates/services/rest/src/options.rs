@@ -36,6 +36,9 @@ pub trait LocalNode: Send + Sync {
     /// The settings that the group has itself, without defaults.
     fn group_settings(&self, group: &str) -> Properties;
 
+    /// The same for a topic; `None` if it does not exist.
+    fn topic_settings(&self, topic: &str) -> Option<Properties>;
+
     /// The age at which the topic's records are deleted, if there is one.
     fn retention_ms(&self, topic: &str) -> Option<i64>;
 

@@ -1,5 +1,7 @@
 //! Chooses the dead-letter topic of a queue, and the settings with which its letters are complete.
 
+use std::str::FromStr;
+
 use klamm_config::Properties;
 
 use super::{COPIES_RECORDS, DEAD_LETTER_TOPIC};
@@ -7,7 +9,11 @@ use crate::call::Call;
 use crate::fault::{Fault, Kind, Result};
 use crate::json::excerpt;
 
+const TAKES_LETTERS: &str = "errors.deadletterqueue.group.enable";
 const MESSAGE_BYTES_MAX: &str = "max.message.bytes";
+const RETENTION: &str = "retention.ms";
+/// Maximum length of the name of a topic.
+const NAME_MAX: usize = 249;
 /// Room for the six headers that a letter has besides those of its job.
 const LETTER_HEADER_BYTES: i32 = 4096;
 
@@ -57,31 +63,47 @@ pub fn topic_changes(
     let node = &call.context.options.node;
     let present = node.group_settings(call.parameter("group"));
     let name = of_group.get(DEAD_LETTER_TOPIC).or(present.get(DEAD_LETTER_TOPIC))?.trim();
-    let given_bytes = of_topic.get(MESSAGE_BYTES_MAX).and_then(|bytes| bytes.trim().parse().ok());
-    let job_bytes = given_bytes.unwrap_or_else(|| node.message_bytes_max(call.parameter("topic")));
-    let is_too_small = node.message_bytes_max(name) < job_bytes;
-    let needs_change = is_too_small || of_group.contains_key(DEAD_LETTER_TOPIC);
-    if name.is_empty() || !needs_change {
+    let own_settings = node.topic_settings(name);
+    let is_new = own_settings.is_none();
+    let is_chosen_now = of_group.contains_key(DEAD_LETTER_TOPIC);
+    let may_be_outgrown = !is_new && of_topic.contains_key(MESSAGE_BYTES_MAX);
+    if name.is_empty() || !(is_chosen_now || may_be_outgrown) {
         return None;
     }
     let mut changes = Properties::new();
-    changes.insert("errors.deadletterqueue.group.enable".to_owned(), "true".to_owned());
-    if is_too_small {
-        changes
-            .insert(MESSAGE_BYTES_MAX.to_owned(), job_bytes.saturating_add(LETTER_HEADER_BYTES).to_string());
+    let enabled = own_settings.as_ref().and_then(|settings| settings.get(TAKES_LETTERS));
+    if is_chosen_now && !enabled.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+        changes.insert(TAKES_LETTERS.to_owned(), "true".to_owned());
     }
-    Some((name.to_owned(), changes))
+    let topic = call.parameter("topic");
+    let job_bytes = number(of_topic, MESSAGE_BYTES_MAX).unwrap_or_else(|| node.message_bytes_max(topic));
+    let letter_bytes = job_bytes.saturating_add(LETTER_HEADER_BYTES);
+    // An existing topic with the limit of the jobs stays as it is, because the caller may have no right to change it.
+    let needed_bytes = if is_new { letter_bytes } else { job_bytes };
+    if node.message_bytes_max(name) < needed_bytes {
+        changes.insert(MESSAGE_BYTES_MAX.to_owned(), letter_bytes.to_string());
+    }
+    // A job must not be removed sooner because it has died.
+    let job_ms = number(of_topic, RETENTION).or_else(|| node.retention_ms(topic)).unwrap_or(-1);
+    if is_new && node.retention_ms(name).is_some_and(|letter_ms| job_ms < 0 || letter_ms < job_ms) {
+        changes.insert(RETENTION.to_owned(), job_ms.to_string());
+    }
+    (!changes.is_empty()).then(|| (name.to_owned(), changes))
+}
+
+fn number<T: FromStr>(settings: &Properties, name: &str) -> Option<T> {
+    settings.get(name)?.trim().parse().ok()
 }
 
 /// The caller may not have asked for this topic, and so may not know what it is for.
 pub fn with_advice(mut fault: Fault, name: &str) -> Fault {
-    if matches!(fault.kind, Kind::Invalid | Kind::Forbidden) {
-        fault.message = format!(
-            "the dead-letter topic {} cannot be used: {}; give another one as dead_letter_topic, or \"\" to drop dead jobs",
-            excerpt(name),
-            fault.message.trim_end_matches('.')
-        );
-    }
+    let advice = match fault.kind {
+        Kind::Invalid => "give another one as dead_letter_topic",
+        Kind::Forbidden => "the user needs Describe on it, and Create if it is new or else AlterConfigs",
+        _ => return fault,
+    };
+    let cause = fault.message.trim_end_matches('.');
+    fault.message = format!("the dead-letter topic {} cannot be used: {cause}; {advice}", excerpt(name));
     fault
 }
 
@@ -92,13 +114,14 @@ fn default_name(call: &Call<'_>) -> String {
     // Groups may have characters that topics may not. Letters name their group, so two groups can share a topic.
     let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     let suffix = call.parameter("group").replace(|character| !is_legal(character), "-");
-    format!("{prefix}{suffix}")
+    prefix.chars().chain(suffix.chars()).take(NAME_MAX).collect()
 }
 
 /// The brokers would take any name, and complain only at the first dead job.
 fn check(call: &Call<'_>, name: &str) -> Result<()> {
     let node = &call.context.options.node;
     let prefix = node.dead_letter_prefix();
+    let cleanup = node.topic_settings(name).and_then(|mut settings| settings.remove("cleanup.policy"));
     if !node.writes_dead_letters() {
         let message = "the cluster writes no dead letters; run kafka-features upgrade --feature share.version=2, or give \
                        \"\" as dead_letter_topic to drop dead jobs";
@@ -107,6 +130,8 @@ fn check(call: &Call<'_>, name: &str) -> Result<()> {
         Err(Fault::invalid(format!("it must begin with {prefix} (errors.deadletterqueue.topic.name.prefix)")))
     } else if name == call.parameter("topic") {
         Err(Fault::invalid("it must not be the topic of the queue"))
+    } else if cleanup.is_some_and(|policy| policy.contains("compact")) {
+        Err(Fault::invalid("it is compacted, so it would keep only the last letter of each key"))
     } else {
         Ok(())
     }
