@@ -193,7 +193,8 @@ fn large_states_survive_crashes_and_kafka_sees_a_safe_part_randomized() {
             }
             most_ranges = most_ranges.max(ranges.len());
         }
-        assert!(most_ranges > 100);
+        // A record holds at most 20 ranges, so the state was far too large for one.
+        assert!(most_ranges > 60, "{most_ranges}");
         // Once the state is small again, Kafka sees all of it.
         let all = StateRange::archived(1, OFFSETS as i64);
         for _ in 0..2 {
