@@ -121,7 +121,7 @@ fn read(
             if record.offset < first {
                 return;
             }
-            // A letter has the time of its job, which is over or is the reason why the job has died.
+            // The time in a letter is that of its job, and may be the reason why the job has died.
             let has_own_time = config.has_schedule && !(has_letters && is_letter(record));
             let header = deliver_at(record).filter(|_| has_own_time);
             let due = due_time(&config, or_now(record.timestamp), header, horizon);
@@ -137,7 +137,7 @@ fn read(
 }
 
 /// The time after which retention may delete the segment with an offset; `None` if it never does. The age of a segment
-/// counts from its largest timestamp, and no later record may come to raise that.
+/// counts from its largest timestamp, or from now if that cannot be read. A later record could raise it, but may never come.
 fn kept_until_ms(partition: &Partition, offset: i64, now_ms: i64) -> Option<i64> {
     let retention_ms = retention_ms(partition)?;
     let local = partition.view().and_then(|view| view.largest_timestamp_at(offset).ok()?);
