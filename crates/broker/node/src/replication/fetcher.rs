@@ -135,7 +135,7 @@ impl Fetcher {
         }
         let resumed = self.paused.first().map_or(Mono::NEVER, |(at, _)| *at);
         let waits = !self.changed.is_empty() || !self.session.is_empty();
-        if waits && self.next > Mono::ZERO { resumed.min(self.next) } else { resumed }
+        if waits && self.next > Mono::ZERO { self.next } else { resumed.max(self.next) }
     }
 
     /// Returns the request that is due at `now`, and counts it as in flight. `max_bytes` per partition; `throttled`: when a
@@ -257,5 +257,22 @@ fn fetch_of(step: Step, log_start_offset: i64, max_bytes: i32) -> Option<Partiti
             log_start_offset,
         }),
         Step::LatestOffset { .. } | Step::EarliestOffset { .. } => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_base::Uuid;
+
+    use super::*;
+
+    /// A time in the past would make the broker ask again and again until the pause ends.
+    #[test]
+    fn nothing_is_due_during_the_pause_after_a_failure() {
+        let mut fetcher = Fetcher::new(false);
+        fetcher.paused.insert((Mono(1_000), TopicIdPartition { topic_id: Uuid::ZERO, partition: 0 }));
+        assert_eq!(fetcher.next_due(), Mono(1_000));
+        fetcher.failed(Mono(5_000));
+        assert_eq!(fetcher.next_due(), Mono(5_000));
     }
 }
