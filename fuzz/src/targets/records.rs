@@ -7,6 +7,8 @@ use crate::input::Input;
 use crate::seeds::files;
 use crate::targets::compression::{CODECS, with_used};
 use bytes::BytesMut;
+use klamm_link::comparison::{self, Ends};
+use klamm_link::{batches, producer_id};
 use klamm_records::codec::compress;
 use klamm_records::crc::crc32c;
 use klamm_records::header::position;
@@ -72,6 +74,23 @@ pub fn run(input: &[u8]) {
         }
     }
     walk(&set);
+    copy(set);
+}
+
+/// What a link does with the set if its source sends it: the batches for the target are whole, and pass the comparison.
+fn copy(set: Vec<u8>) {
+    let tag = producer_id::tag_of(1);
+    let prepared = with_used(|scratch| batches::prepare(set.into(), 0..i64::MAX, tag, &limits(), scratch));
+    let mut end = 0;
+    for batch in prepared.unwrap_or_default() {
+        let view = BatchView::parse(&batch.bytes).expect("a prepared batch has magic 2");
+        assert_eq!((view.header(), view.check_crc()), (&batch.header, Ok(())));
+        assert!(end <= batch.header.base_offset, "the offsets fall");
+        end = batch.header.next_offset();
+        let ends =
+            Ends { end, copied: Some(&batch), source: std::slice::from_ref(&batch), is_compacted: false };
+        assert!(comparison::agree(&ends, &limits()), "a batch differs from itself");
+    }
 }
 
 /// The verdict, with used states and with new ones.

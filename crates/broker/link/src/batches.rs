@@ -3,6 +3,8 @@
 //! They keep their offsets and their bytes, with three exceptions: a producer id gets the link's tag, magic 0 and 1
 //! become magic 2, and the log writes its own leader epoch.
 
+use std::ops::Range;
+
 use bytes::{Bytes, BytesMut};
 use klamm_records::{
     AnyBatch, Attributes, BatchFault, BatchHeader, Limits, NO_PARTITION_LEADER_EPOCH, NO_PRODUCER_EPOCH,
@@ -22,26 +24,33 @@ pub struct Batch {
     pub bytes: Bytes,
 }
 
-/// Splits the records of a fetch at `offset` into batches for the target. A batch that is cut off or damaged ends the
-/// list, so that the next fetch begins with it.
+/// Splits the records of a fetch into batches for the target. `offsets` leads from the offset of the fetch to the
+/// source's high watermark. A batch that is cut off or damaged ends the list, so that the next fetch begins with it.
 ///
 /// # Errors
 /// The first batch is damaged.
 pub fn prepare(
     mut records: Bytes,
-    offset: i64,
+    offsets: Range<i64>,
     tag: i32,
     limits: &Limits,
     scratch: &mut Scratch,
 ) -> Result<Vec<Batch>, Fault> {
     let mut batches = Vec::<Batch>::new();
-    loop {
-        let end = batches.last().map_or(0, |last| last.header.next_offset());
-        match take_batch(&mut records, limits, scratch).and_then(|batch| check_offsets(batch, end)) {
+    let damage = loop {
+        match take_batch(&mut records, limits, scratch) {
             Ok(Some(batch)) => batches.push(with_tag(batch, tag)),
-            Err(cause) if batches.is_empty() => return Err(Fault::Damaged { offset, cause }),
-            Ok(None) | Err(_) => return Ok(batches),
+            Ok(None) => break None,
+            Err(cause) => break Some(cause),
         }
+    };
+    let misplaced = first_misplaced(&batches, &offsets).and_then(|index| batches.drain(index..).next());
+    let claim = |Batch { header, .. }| {
+        format!("it claims the offsets {} to {}", header.base_offset, header.last_offset())
+    };
+    match misplaced.map(claim).or(damage) {
+        Some(cause) if batches.is_empty() => Err(Fault::Damaged { offset: offsets.start, cause }),
+        _ => Ok(batches),
     }
 }
 
@@ -63,14 +72,24 @@ fn take_batch(records: &mut Bytes, limits: &Limits, scratch: &mut Scratch) -> Re
     Ok(Some(Batch { header, bytes }))
 }
 
-/// The checksum does not cover the base offset.
-fn check_offsets(batch: Option<Batch>, end: i64) -> Result<Option<Batch>, String> {
-    match batch.as_ref().map(|batch| &batch.header) {
-        Some(header) if !(end..OFFSET_MAX).contains(&header.base_offset) || header.last_offset_delta < 0 => {
-            Err(format!("it claims the offsets {} to {}", header.base_offset, header.last_offset()))
+/// The index of the first batch whose base offset may be damaged; the checksum does not cover it.
+fn first_misplaced(batches: &[Batch], offsets: &Range<i64>) -> Option<usize> {
+    let mut end = 0;
+    let mut follows_gap = false;
+    for (index, Batch { header, .. }) in batches.iter().enumerate() {
+        if header.base_offset < end {
+            // After a gap, the previous batch may be the one that is too far ahead.
+            return Some(index - usize::from(follows_gap));
         }
-        _ => Ok(batch),
+        follows_gap = header.base_offset > end.max(offsets.start);
+        let is_too_far =
+            header.base_offset >= OFFSET_MAX || (follows_gap && header.next_offset() > offsets.end);
+        if is_too_far || header.last_offset_delta < 0 {
+            return Some(index);
+        }
+        end = header.next_offset();
     }
+    None
 }
 
 fn with_tag(batch: Batch, tag: i32) -> Batch {
@@ -136,7 +155,7 @@ pub(crate) mod tests {
     }
 
     fn prepared(parts: &[&[u8]]) -> Result<Vec<Batch>, Fault> {
-        prepare(parts.concat().into(), 5, producer_id::tag_of(1), &Limits::default(), &mut Scratch::new())
+        prepare(parts.concat().into(), 5..20, producer_id::tag_of(1), &Limits::default(), &mut Scratch::new())
     }
 
     #[test]
@@ -157,6 +176,15 @@ pub(crate) mod tests {
         assert_eq!(prepared(&[&first, &damaged]).unwrap().len(), 1);
         assert_eq!(prepared(&[&first, &first]).unwrap().len(), 1);
         assert!(matches!(prepared(&[&damaged]), Err(Fault::Damaged { offset: 5, .. })));
+    }
+
+    #[test]
+    fn a_batch_whose_offset_has_jumped_is_not_copied() {
+        let [first, jumped, third, beyond] = [5, 14, 7, 22].map(|offset| batch(&[(offset, "a")]).bytes);
+        assert_eq!(prepared(&[&first, &jumped]).unwrap().len(), 2);
+        assert_eq!(prepared(&[&first, &jumped, &third]).unwrap().len(), 1);
+        assert_eq!(prepared(&[&first, &beyond]).unwrap().len(), 1);
+        assert!(matches!(prepared(&[&jumped, &third]), Err(Fault::Damaged { offset: 5, .. })));
     }
 
     #[test]

@@ -203,7 +203,7 @@ impl Fault {
                 format!("Give the link a value with `--topic-config {setting}=VALUE`.")
             }
             Fault::NoBatch { .. } => "Check the tiered storage of the source.".to_owned(),
-Fault::NoAuthorizer => "Use the link without `--acls`.".to_owned(),
+            Fault::NoAuthorizer => "Use the link without `--acls`.".to_owned(),
             Fault::Denied { .. } => "Grant this right at the source.".to_owned(),
             Fault::Refused { .. } | Fault::Behind { .. } | Fault::Fallen { .. } => "If this lasts, check the health of the source.".to_owned(),
             Fault::Deleted => format!("The copy stays. Delete it if it is not needed; {keep}."),
@@ -221,7 +221,7 @@ Fault::NoAuthorizer => "Use the link without `--acls`.".to_owned(),
             }
             Fault::OtherSchema { .. } => format!(
                 "Check that the URL leads to the same registry as before. If the schema was deleted permanently \
-                 there, {resync}; {keep}."
+                 there, {resync}."
             ),
             Fault::Conflict { .. } => {
                 format!("Delete the topic in this cluster, or leave it out with the link's option `--exclude {topic}`.")

@@ -7,6 +7,7 @@ use klamm_config::Properties;
 use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 use klamm_wire::link::LinkDefinition;
 
+use crate::copier::has_repartition_name;
 use crate::definition::to_properties;
 
 pub const COPIED: [&str; 17] = [
@@ -50,6 +51,7 @@ pub struct CopiedSettings {
 /// smaller segments, for example.
 pub fn plan(
     link: &LinkDefinition,
+    topic: &str,
     source: &[DescribeConfigsResourceResult],
     is_valid: &mut dyn FnMut(&str, &str) -> bool,
 ) -> CopiedSettings {
@@ -76,6 +78,12 @@ pub fn plan(
     if planned.configs.get("cleanup.policy").is_some_and(|policy| policy.contains("compact")) {
         planned.skipped.extend(TIERING.iter().filter_map(|name| overrides.remove_entry(*name)));
     }
+    // Only the source's retention tells whether such a copy may continue after deleted records.
+    if has_repartition_name(topic) && planned.configs.contains_key("retention.ms") {
+        planned
+            .skipped
+            .extend(RETENTION.iter().chain(&TIERING).filter_map(|name| overrides.remove_entry(*name)));
+    }
     planned.skipped.retain(|name, _| !overrides.contains_key(name));
     planned.configs.extend(overrides);
     planned
@@ -86,9 +94,10 @@ pub fn is_managed(link: &LinkDefinition, name: &str) -> bool {
     COPIED.contains(&name) || link.topic_configs.iter().any(|setting| setting.name == name)
 }
 
-/// Whether the copies delete records when the source does. With a retention of their own, they keep them.
-pub fn copies_log_starts(link: &LinkDefinition) -> bool {
-    !link.topic_configs.iter().any(|setting| RETENTION.contains(&setting.name.as_str()))
+/// Whether a copy deletes records when the source does. With a retention of its own, it keeps them.
+pub fn copies_log_starts(link: &LinkDefinition, topic: &str) -> bool {
+    has_repartition_name(topic)
+        || !link.topic_configs.iter().any(|setting| RETENTION.contains(&setting.name.as_str()))
 }
 
 #[cfg(test)]
@@ -101,6 +110,10 @@ mod tests {
     }
 
     fn planned(source: &[(&str, &str, i8)], overrides: &[(&str, &str)]) -> CopiedSettings {
+        planned_for("orders", source, overrides)
+    }
+
+    fn planned_for(topic: &str, source: &[(&str, &str, i8)], overrides: &[(&str, &str)]) -> CopiedSettings {
         let source = source.iter().map(|(name, value, config_source)| DescribeConfigsResourceResult {
             name: (*name).to_owned(),
             value: Some((*value).to_owned()),
@@ -108,7 +121,7 @@ mod tests {
             ..Default::default()
         });
         let link = LinkDefinition { topic_configs: to_list(properties(overrides)), ..Default::default() };
-        plan(&link, &Vec::from_iter(source), &mut |name, _| name != "segment.bytes")
+        plan(&link, topic, &Vec::from_iter(source), &mut |name, _| name != "segment.bytes")
     }
 
     #[test]
@@ -134,6 +147,16 @@ mod tests {
             assert_eq!(planned(&source, &[]).configs, properties(&[(after, "7"), (before, "3")]));
             source.reverse();
         }
+    }
+
+    #[test]
+    fn a_repartition_topic_keeps_the_retention_of_the_source() {
+        let overrides = [("remote.storage.enable", "true"), ("retention.ms", "5")];
+        let settings = planned_for("shop-repartition", &[("retention.ms", "-1", 1)], &overrides);
+        assert_eq!(settings.configs, properties(&[("retention.ms", "-1")]));
+        assert_eq!(settings.skipped, properties(&overrides));
+        let link = LinkDefinition { topic_configs: to_list(properties(&overrides)), ..Default::default() };
+        assert!(copies_log_starts(&link, "shop-repartition") && !copies_log_starts(&link, "orders"));
     }
 
     #[test]

@@ -7,7 +7,8 @@
 //! copying    batches                                           copying: they are appended
 //! copying    an error, a new connection, or 2 s of silence     comparing
 //! any        no batch below the high watermark, three times    a fetch of this partition alone
-//! any        no batch for two such fetches, if compacted       copying: a filler moves the end
+//! any        no batch for two such fetches, if compacted       a fetch just below the high watermark
+//! copying    no batch for that fetch either                    copying: a filler moves the end
 //! copying    gaps, after delete.retention.ms of lag            stopped: stale
 //! any        a high watermark below the end                    comparing, after a fetch at the end
 //! any        OFFSET_OUT_OF_RANGE                               asks for the bounds
@@ -93,6 +94,8 @@ enum Step {
     Fetch,
     /// A fetch at the end shows whether the source's log is shorter, or only its high watermark is behind.
     ProbeEnd,
+    /// A fetch before this offset shows whether the source has no batch up to it, or cannot read its older ones.
+    ProbeGap(i64),
     Bounds,
 }
 
@@ -141,6 +144,7 @@ impl Copier {
         let offset = match self.step {
             Step::Bounds => return Some(Ask::Bounds(since_ms)),
             Step::ProbeEnd => return Some(Ask::FetchAlone(local.end)),
+            Step::ProbeGap(end) => return Some(Ask::FetchAlone(end - 1)),
             Step::Fetch if since_ms.is_some() && self.beginning.is_none() => {
                 return Some(Ask::Bounds(since_ms));
             }
@@ -169,13 +173,16 @@ impl Copier {
             self.stop(Stop::Different);
             return Vec::new();
         }
-        if !self.is_long_enough(local, high_watermark, now.mono) {
+        let step = std::mem::take(&mut self.step);
+        if !self.is_long_enough(local, high_watermark, step, now.mono) {
             return Vec::new();
+        }
+        if let Step::ProbeGap(end) = step {
+            return self.fill_gap(local, end, &fetched, now);
         }
         let is_gap = self.count_empty(local, &fetched, offset < high_watermark);
         if self.empty_responses >= EMPTY_BEFORE_GAP {
-            self.fault = Some(Fault::NoBatch { offset });
-            self.retry_at = now.mono.plus_ms(LONG_PAUSE_MS);
+            self.lacks_batch(offset, now.mono);
             return Vec::new();
         }
         let has_compared = match offset < local.end {
@@ -189,12 +196,37 @@ impl Copier {
         let mut batches = fetched.batches;
         batches.retain(|batch| batch.header.next_offset() > local.end);
         self.is_just_compared &= batches.is_empty() && offset < high_watermark;
-        // A copy that begins or continues at the end of an empty partition needs that end too.
-        let has_no_batch = is_gap || (offset > local.end && offset >= high_watermark);
-        if batches.is_empty() && has_no_batch && local.end < high_watermark {
-            batches.push(batches::filler(high_watermark));
+        if batches.is_empty() && local.end < high_watermark {
+            if is_gap {
+                self.step = Step::ProbeGap(high_watermark);
+            } else if offset >= high_watermark {
+                // A copy that begins or continues at the end of an empty partition needs that end too.
+                batches.push(batches::filler(high_watermark));
+            }
+        }
+        // If the next response is as slow, it counts only with a comparison of its own.
+        if !batches.is_empty() && now.mono.ms_since(fetched.began.mono) > SILENCE_MS_MAX {
+            self.is_compared = false;
         }
         self.accept(local, batches, fetched.began, now)
+    }
+
+    /// Decides after the fetch of [`Step::ProbeGap`].
+    fn fill_gap(&mut self, local: Local, end: i64, fetched: &Fetched, now: Now) -> Vec<Batch> {
+        if !self.is_compared {
+            return Vec::new();
+        }
+        if fetched.batches.first().is_some_and(|first| first.header.base_offset < end) {
+            self.lacks_batch(local.end, now.mono);
+            return Vec::new();
+        }
+        self.accept(local, vec![batches::filler(end)], fetched.began, now)
+    }
+
+    /// The source has a batch at or after this offset, but does not send it.
+    fn lacks_batch(&mut self, offset: i64, now: Mono) {
+        self.fault = Some(Fault::NoBatch { offset });
+        self.retry_at = now.plus_ms(LONG_PAUSE_MS);
     }
 
     fn notice_silence(&mut self, now: Mono) {
@@ -204,14 +236,14 @@ impl Copier {
     }
 
     /// False if the source may end before the copy.
-    fn is_long_enough(&mut self, local: Local, high_watermark: i64, now: Mono) -> bool {
-        let was_probe = std::mem::take(&mut self.step) == Step::ProbeEnd;
+    fn is_long_enough(&mut self, local: Local, high_watermark: i64, step: Step, now: Mono) -> bool {
         if high_watermark >= local.end {
             self.shorter_since = None;
+            self.fault.take_if(|fault| matches!(fault, Fault::Behind { .. }));
             return true;
         }
         self.failed(Fault::Behind { source_end: high_watermark, end: local.end }, now);
-        if was_probe {
+        if step == Step::ProbeEnd {
             // The source has accepted the offset, so it has the records.
             self.shorter_since = None;
         } else {
@@ -257,7 +289,10 @@ impl Copier {
         let end = batches.last().map_or(local.end, |last| last.header.next_offset());
         self.lagging_since = (end < high_watermark).then(|| self.lagging_since.unwrap_or(now.mono));
         self.confirmed_at = Some(began.mono);
-        self.fault = None;
+        // A missing batch stays a fault until the copy advances.
+        self.fault.take_if(|fault| {
+            !matches!(fault, Fault::NoBatch { .. }) || end > local.end || end >= high_watermark
+        });
         batches
     }
 

@@ -9,12 +9,14 @@ struct Script {
     copier: Copier,
     local: Local,
     now: Now,
+    /// The time that each response takes.
+    response_ms: i64,
 }
 
 impl Script {
     fn ending_at(end: i64) -> Script {
         let local = Local { start: 0, end, tombstone_retention_ms: None, is_repartition: false };
-        Script { copier: Copier::new(0, None), local, now: Now { mono: Mono(1), wall_ms: 0 } }
+        Script { copier: Copier::new(0, None), local, now: Now { mono: Mono(1), wall_ms: 0 }, response_ms: 0 }
     }
 
     fn compacted(end: i64) -> Script {
@@ -43,6 +45,7 @@ impl Script {
             agrees: true,
             is_crowded: false,
         };
+        self.wait(self.response_ms);
         let appended = self.copier.fetched(self.local, fetched, self.now);
         self.local.end = appended.last().map_or(self.local.end, |last| last.header.next_offset());
         appended.iter().map(|batch| batch.header.base_offset).collect()
@@ -144,16 +147,50 @@ fn a_high_watermark_that_is_behind_after_an_election_stops_nothing() {
     assert_eq!(script.answer(Ask::Fetch(4), 6, &[4, 5]), [5]);
 }
 
+/// The copy ends at 5 and the source at 9, but no fetch gets a batch.
+fn without_batches(mut script: Script) -> Script {
+    script.answer(Ask::Fetch(4), 9, &[4]);
+    for ask in [Ask::Fetch(5), Ask::Fetch(5), Ask::Fetch(5), Ask::FetchAlone(5), Ask::FetchAlone(5)] {
+        assert_eq!(script.answer(ask, 9, &[]), NOTHING);
+    }
+    script
+}
+
 #[test]
 fn only_a_compacted_partition_can_end_in_a_gap() {
-    for (mut script, filled) in [(Script::compacted(5), vec![8]), (Script::ending_at(5), NOTHING.to_vec())] {
-        script.answer(Ask::Fetch(4), 9, &[4]);
-        for ask in [Ask::Fetch(5), Ask::Fetch(5), Ask::Fetch(5), Ask::FetchAlone(5)] {
-            assert_eq!(script.answer(ask, 9, &[]), NOTHING);
-        }
-        assert_eq!(script.answer(Ask::FetchAlone(5), 9, &[]), filled);
-        assert_eq!(script.copier.fault(), filled.is_empty().then_some(&Fault::NoBatch { offset: 5 }));
-    }
+    assert_eq!(without_batches(Script::ending_at(5)).copier.fault(), Some(&Fault::NoBatch { offset: 5 }));
+    let mut compacted = without_batches(Script::compacted(5));
+    assert_eq!(compacted.answer(Ask::FetchAlone(8), 10, &[9]), [8]);
+    assert_eq!(compacted.answer(Ask::Fetch(9), 10, &[9]), [9]);
+}
+
+#[test]
+fn a_source_that_sends_only_its_newest_batches_has_no_gap() {
+    let mut script = without_batches(Script::compacted(5));
+    assert_eq!(script.answer(Ask::FetchAlone(8), 9, &[8]), NOTHING);
+    script.wait(LONG_PAUSE_MS);
+    script.answer(Ask::Fetch(5), 9, &[]);
+    assert_eq!(script.copier.fault(), Some(&Fault::NoBatch { offset: 5 }));
+    assert_eq!(script.answer(Ask::Fetch(5), 9, &[5]), [5]);
+    assert_eq!(script.copier.fault(), None);
+}
+
+#[test]
+fn each_slow_response_advances_the_copy() {
+    let mut script = Script::ending_at(5);
+    script.response_ms = SILENCE_MS_MAX + 1;
+    assert_eq!(script.answer(Ask::Fetch(4), 9, &[4, 5]), [5]);
+    assert_eq!(script.answer(Ask::Fetch(5), 9, &[5, 6]), [6]);
+}
+
+#[test]
+fn a_leader_whose_high_watermark_has_caught_up_is_not_doubted() {
+    let mut script = Script::compacted(5);
+    script.answer(Ask::Fetch(4), 2, &[]);
+    assert!(script.copier.doubts_leader());
+    script.wait(SHORT_PAUSE_MS);
+    script.answer(Ask::FetchAlone(5), 5, &[]);
+    assert!(!script.copier.doubts_leader());
 }
 
 #[test]

@@ -4,14 +4,16 @@
 //! |---|---|
 //! | Confluent | has pages of at most 1,000 versions; only newer releases say which are deleted |
 //! | Karapace | has no pages, and includes deleted versions only *without* `deleted=true` |
-//! | Redpanda, older releases of Apicurio | is missing, so each subject is read by itself |
+//! | Redpanda | is missing, so each subject is read by itself |
+//! | Apicurio | is missing, or has only the texts of the schemas, so the same applies |
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::percent::encode_segment;
 
 use super::copy::SchemaCopy;
-use super::rest::{SourceRegistry, find, malformed, pages, unusable};
+use super::hidden::{self, Hidden};
+use super::rest::{SourceRegistry, find, is_apicurio, malformed, pages, unusable};
 use super::version::{DEFAULT_CONTEXT, Place, Version, context_of, number};
 use crate::fault::Fault;
 
@@ -28,7 +30,7 @@ pub async fn read(
     subjects: &[String],
     copy: &SchemaCopy,
 ) -> Result<Versions, Fault> {
-    let listed = list(registry, subjects).await?;
+    let listed = if is_apicurio(registry) { None } else { list(registry, subjects).await? };
     if listed.is_none() && subjects.len() == APICURIO_SUBJECTS_MAX {
         let cause =
             "it lists exactly 1000 subjects, which is the default limit of Apicurio, so some may be missing";
@@ -37,11 +39,13 @@ pub async fn read(
     let mut versions = listed.unwrap_or_default();
     resolve_deletions(registry, &mut versions, copy).await?;
     let found: BTreeSet<String> = versions.keys().map(|(subject, _)| subject.clone()).collect();
+    let mut hidden = Hidden::new();
     for subject in subjects {
         if !found.contains(subject) {
-            versions.extend(read_subject(registry, subject, copy).await?);
+            versions.extend(read_subject(registry, subject, copy, &mut hidden).await?);
         }
     }
+    hidden::read(registry, hidden, copy, &mut versions).await?;
     Ok(versions)
 }
 
@@ -82,11 +86,13 @@ async fn resolve_deletions(
     Ok(())
 }
 
-/// The latest version is always read, because it shows whether the subject is still the copied one.
+/// The latest version is always read, because it shows whether the subject is still the copied one. Adds to `hidden` what
+/// the copy needs, and the registry does not return.
 async fn read_subject(
     registry: &dyn SourceRegistry,
     subject: &str,
     copy: &SchemaCopy,
+    hidden: &mut Hidden,
 ) -> Result<Versions, Fault> {
     let mut all = numbers(registry, subject, true).await?;
     let live = numbers(registry, subject, false).await?;
@@ -94,16 +100,23 @@ async fn read_subject(
     let mut versions = Versions::new();
     for number in &all {
         let place = (subject.to_owned(), *number);
-        let is_deleted = Some(!live.contains(number));
-        if copy.is_deleted(&place) == is_deleted && Some(number) != all.last() {
+        let is_deleted = !live.contains(number);
+        let is_copied = copy.is_deleted(&place) == Some(is_deleted);
+        if is_copied && Some(number) != all.last() {
             continue;
         }
         let path = format!("/subjects/{}/versions/{number}?deleted=true", encode_segment(subject));
-        let Some(mut body) = find(registry, &path).await? else { continue };
+        let Some(mut body) = find(registry, &path).await? else {
+            // It may also have been deleted permanently in the meantime.
+            if !is_copied && numbers(registry, subject, true).await?.contains(number) {
+                hidden.insert(place, is_deleted);
+            }
+            continue;
+        };
         // The response may name the subject without its context.
         body.as_object_mut().ok_or_else(|| malformed(&path))?.insert("subject".to_owned(), subject.into());
         let (_, mut version) = Version::read(body).ok_or_else(|| malformed(&path))?;
-        version.is_deleted = is_deleted;
+        version.is_deleted = Some(is_deleted);
         versions.insert(place, version);
     }
     Ok(versions)

@@ -7,10 +7,11 @@
 //!
 //! * `rest` – requests and their pages; `listing` – the versions of all subjects; `poller` – what a poll reads
 //! * `version` – one version; `copy` – what the topic has; `plan` – what it lacks; `record` – its records
-//! * `batch` – these records in the log; `pace` – when polls begin
+//! * `hidden` – versions that only their ids lead to; `batch` – the records in the log; `pace` – when polls begin
 
 mod batch;
 mod copy;
+mod hidden;
 mod listing;
 mod pace;
 mod plan;

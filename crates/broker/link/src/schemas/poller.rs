@@ -12,7 +12,7 @@ use super::copy::SchemaCopy;
 use super::listing::{self, Versions};
 use super::plan::Snapshot;
 use super::record::{Config, read_config};
-use super::rest::{self, SourceRegistry, find, malformed};
+use super::rest::{self, SourceRegistry, find, is_apicurio, malformed};
 use super::version::{DEFAULT_CONTEXT, context_of, number, prefix_of};
 use crate::fault::Fault;
 
@@ -68,7 +68,8 @@ impl Poller {
             return Ok(None);
         }
         let versions = listing::read(registry, &outline.subjects, copy).await?;
-        let configs = read_configs(registry, self.next_scopes(&versions, copy, depth)).await?;
+        let scopes = self.next_scopes(&outline.subjects, &versions, copy, depth);
+        let configs = read_configs(registry, scopes).await?;
         self.probes = probes_of(&versions);
         // A registry may count an id before it lists the schema. If a second listing lacks it too, it was removed.
         let is_listed =
@@ -106,8 +107,15 @@ impl Poller {
     }
 
     /// The subjects and contexts whose configs are read now. The empty name stands for the registry.
-    fn next_scopes(&mut self, versions: &Versions, copy: &SchemaCopy, depth: Depth) -> BTreeSet<String> {
-        let subjects = versions.keys().map(|(subject, _)| subject);
+    fn next_scopes(
+        &mut self,
+        listed: &[String],
+        versions: &Versions,
+        copy: &SchemaCopy,
+        depth: Depth,
+    ) -> BTreeSet<String> {
+        // Karapace also lists the subjects that have only a config.
+        let subjects = versions.keys().map(|(subject, _)| subject).chain(listed);
         let aliases = versions.values().flat_map(|version| &version.aliases);
         let names: BTreeSet<&String> = subjects.chain(aliases).chain(copy.configs.keys()).collect();
         let is_new = |name: &&String| !copy.has_subject(name) && !copy.configs.contains_key(*name);
@@ -153,7 +161,16 @@ async fn read_configs(
         };
         let body = find(registry, &path).await?;
         let config = body.map(|body| read_config(body).ok_or_else(|| malformed(&path))).transpose()?;
-        configs.insert(scope, config.filter(|config| !config.is_empty()));
+        let config = config.filter(|config| !config.is_empty() && !is_placeholder(registry, &scope, config));
+        configs.insert(scope, config);
     }
     Ok(configs)
+}
+
+/// Apicurio reports the level `NONE` for a subject that follows the registry's level. In the copy, that would turn off
+/// the subject's checks.
+fn is_placeholder(registry: &dyn SourceRegistry, scope: &str, config: &Config) -> bool {
+    is_apicurio(registry)
+        && !scope.is_empty()
+        && config.get("compatibilityLevel").is_some_and(|level| level == "NONE")
 }

@@ -34,6 +34,11 @@ pub trait SourceRegistry: Sync {
     fn get<'a>(&'a self, path: &'a str) -> PendingAnswer<'a>;
 }
 
+/// Whether the URL has the path under which Apicurio Registry offers Confluent's API.
+pub(super) fn is_apicurio(registry: &dyn SourceRegistry) -> bool {
+    registry.url().contains("/ccompat/")
+}
+
 /// The names of all subjects of all contexts, including the soft-deleted ones.
 ///
 /// # Errors

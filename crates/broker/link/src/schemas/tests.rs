@@ -12,12 +12,13 @@ use crate::fault::Fault;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Product {
+    Apicurio,
     Confluent,
     Karapace,
     Redpanda,
 }
 
-const PRODUCTS: [Product; 3] = [Product::Confluent, Product::Karapace, Product::Redpanda];
+const PRODUCTS: [Product; 4] = [Product::Apicurio, Product::Confluent, Product::Karapace, Product::Redpanda];
 
 struct Source {
     product: Product,
@@ -42,6 +43,26 @@ impl Source {
         self.versions.get_mut(&(subject.to_owned(), version)).unwrap()
     }
 
+    /// What Apicurio answers differently.
+    fn answer_of_apicurio(&self, target: &str) -> Option<Value> {
+        let path = target.split_once('?').map_or(target, |(path, _)| path);
+        let with_id = |id: &str| {
+            let id = id.parse::<i64>().unwrap();
+            self.versions.values().map(|(value, _)| value).filter(move |value| value["id"] == id)
+        };
+        let text = |value: &Value| json!({"schema": value["schema"]});
+        let is_live =
+            |name: &str| self.versions.iter().any(|(at, it)| at.0 == decode(name).unwrap() && !it.1);
+        match Vec::from_iter(path.split('/').skip(1))[..] {
+            ["schemas"] => Some(self.versions.values().map(|(value, _)| text(value)).collect()),
+            ["schemas", "ids", id] => with_id(id).next().map(text),
+            ["schemas", "ids", id, "versions"] => Some(with_id(id).cloned().collect()),
+            ["subjects", name, "versions", _] if !is_live(name) => None,
+            ["config", _] => self.answer(target).or_else(|| Some(json!({"compatibilityLevel": "NONE"}))),
+            _ => self.answer(target),
+        }
+    }
+
     fn answer(&self, target: &str) -> Option<Value> {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         let query: BTreeMap<&str, &str> = query.split('&').filter_map(|pair| pair.split_once('=')).collect();
@@ -57,7 +78,9 @@ impl Source {
         let segments: Vec<String> = path.split('/').skip(1).map(|it| decode(it).unwrap()).collect();
         match Vec::from_iter(segments.iter().map(String::as_str))[..] {
             ["subjects"] => {
-                let names: BTreeSet<&str> = visible.map(|((subject, _), _)| subject.as_str()).collect();
+                let configured = self.configs.keys().filter(|_| self.product == Product::Karapace);
+                let names = visible.map(|((subject, _), _)| subject).chain(configured);
+                let names: BTreeSet<&str> = names.map(String::as_str).collect();
                 Some(page(names.into_iter().map(Value::from).collect()))
             }
             ["subjects", name, "versions"] => {
@@ -81,14 +104,20 @@ impl Source {
 
 impl SourceRegistry for Mutex<Source> {
     fn url(&self) -> &str {
-        "http://source"
+        match self.lock().unwrap().product {
+            Product::Apicurio => "http://source/apis/ccompat/v7",
+            _ => "http://source",
+        }
     }
 
     fn get<'a>(&'a self, path: &'a str) -> PendingAnswer<'a> {
         let mut source = self.lock().unwrap();
         (source.meanwhile)(&mut source, path);
         source.requests.push(path.to_owned());
-        let body = source.answer(path);
+        let body = match source.product {
+            Product::Apicurio => source.answer_of_apicurio(path),
+            _ => source.answer(path),
+        };
         let answer =
             Answer { status: if body.is_some() { 200 } else { 404 }, body: body.unwrap_or_default() };
         Box::pin(std::future::ready(Ok(answer)))
@@ -143,7 +172,7 @@ fn versions_are_copied_once_with_all_their_fields() {
         let mut link = Link::to(product);
         link.source().add("b/c", 3, 7);
         link.source().add(":.sales:a", 1, 9);
-        link.source().configs.insert("b/c".to_owned(), json!({"compatibility": "NONE"}));
+        link.source().configs.insert("b/c".to_owned(), json!({"compatibility": "FORWARD"}));
         let fields = &mut link.source().version(":.sales:a", 1).0;
         fields["schemaType"] = json!("JSON");
         fields["references"] = json!([{"name": "n", "subject": "b/c", "version": 3}]);
@@ -161,7 +190,7 @@ fn versions_are_copied_once_with_all_their_fields() {
         ];
         assert_eq!(Vec::from_iter(records.iter().take(5).map(|it| it.key.as_str())), keys, "{product:?}");
         let value = |at: usize| serde_json::from_str::<Value>(records[at].value.as_ref().unwrap()).unwrap();
-        assert_eq!(value(2), json!({"subject": "b/c", "compatibilityLevel": "NONE"}));
+        assert_eq!(value(2), json!({"subject": "b/c", "compatibilityLevel": "FORWARD"}));
         assert_eq!(value(4), expected);
         assert_eq!(link.poll(Depth::Everything).unwrap(), [], "{product:?}");
     }
@@ -182,6 +211,61 @@ fn soft_deletions_are_copied_and_removed_schemas_stay() {
             [true, true, false, false].map(Some)
         );
     }
+}
+
+#[test]
+fn subjects_whose_versions_are_all_soft_deleted_are_copied() {
+    for product in PRODUCTS {
+        let mut link = Link::to(product);
+        for (subject, id) in [("live", 1), ("shared", 1), ("later", 2), ("early", 40)] {
+            link.source().add(subject, 1, id);
+        }
+        link.source().version("shared", 1).1 = true;
+        link.source().version("early", 1).1 = true;
+        link.poll(Depth::Versions).unwrap();
+        link.source().version("later", 1).1 = true;
+        assert_eq!(link.poll(Depth::Versions).unwrap().len(), 1, "{product:?}");
+        let copied = link.copy.versions.values().map(|copied| (copied.id, copied.is_deleted));
+        assert_eq!(Vec::from_iter(copied), [(40, true), (2, true), (1, false), (1, true)], "{product:?}");
+        assert_eq!(link.poll(Depth::Versions).unwrap(), [], "{product:?}");
+        assert!(!link.source().requests.iter().any(|path| path.contains("/ids/3/")), "{product:?}");
+    }
+}
+
+#[test]
+fn a_listed_version_that_cannot_be_read_is_a_fault_unless_it_is_gone() {
+    let mut link = Link::to(Product::Apicurio);
+    link.source().add("a", 1, 5_000);
+    link.source().version("a", 1).1 = true;
+    let fault = link.poll(Depth::Versions).unwrap_err().to_string();
+    assert!(fault.contains("version 1 of the subject a"), "{fault}");
+    link.source().meanwhile = |source, path| {
+        if path.starts_with("/subjects/a/versions/1") {
+            source.versions.clear();
+        }
+    };
+    link.poll(Depth::Versions).unwrap();
+}
+
+#[test]
+fn a_subject_without_a_level_keeps_that_of_the_registry() {
+    for product in PRODUCTS {
+        let mut link = Link::to(product);
+        link.source().add("inherits", 1, 1);
+        link.source().add("unchecked", 1, 2);
+        link.source().configs.insert("unchecked".to_owned(), json!({"compatibilityLevel": "NONE"}));
+        link.poll(Depth::Everything).unwrap();
+        assert!(!link.copy.configs.contains_key("inherits"), "{product:?}");
+        assert_eq!(link.copy.configs.contains_key("unchecked"), product != Product::Apicurio);
+    }
+}
+
+#[test]
+fn the_config_of_a_listed_subject_without_versions_is_copied() {
+    let mut link = Link::to(Product::Karapace);
+    link.source().configs.insert("planned".to_owned(), json!({"compatibilityLevel": "FORWARD"}));
+    link.poll(Depth::Versions).unwrap();
+    assert!(link.copy.configs.contains_key("planned"));
 }
 
 #[test]

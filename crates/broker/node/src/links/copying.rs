@@ -113,12 +113,18 @@ impl<'a> Effects<'a> {
     async fn copy(&mut self, question: &Question, piece: Piece) -> Result<(), Fault> {
         let (Ask::Fetch(offset) | Ask::FetchAlone(offset)) = question.ask else { return Ok(()) };
         let limits = self.link.replicas.batch_limits.for_reading();
-        let mut batches =
-            batches::prepare(piece.records, offset, self.link.definition().tag, &limits, self.scratch)?;
+        let Piece { high_watermark, records } = piece;
+        // Only the first partition of a response gets its first batch whatever its size.
+        let needs_batch = !records.is_empty() && matches!(question.ask, Ask::FetchAlone(_));
+        let tag = self.link.definition().tag;
+        let mut batches = batches::prepare(records, offset..high_watermark, tag, &limits, self.scratch)?;
+        if needs_batch && batches.is_empty() {
+            return Err(Fault::Damaged { offset, cause: "it is cut off".to_owned() });
+        }
         // Old versions of Kafka begin with the batch that the index names, which may be before the offset.
         batches.retain(|batch| batch.header.next_offset() > offset);
         let agrees = offset >= question.local.end || self.agrees(question, &batches).await?;
-        self.decide(question, Some(piece.high_watermark), batches, agrees)
+        self.decide(question, Some(high_watermark), batches, agrees)
     }
 
     /// Compares the copy's last batch with the source's, on the threads that read from its disk.

@@ -33,7 +33,9 @@ impl Session {
         let partition = &question.copy.partition;
         let id = partition.id;
         let source_id = question.route.topic_id;
-        if self.topics.get(&id.topic_id).is_none_or(|(_, known)| *known != source_id) {
+        // While a source is upgraded, only some routes of a topic may have its id.
+        let is_other = |known: Uuid| known != source_id && !source_id.is_zero();
+        if self.topics.get(&id.topic_id).is_none_or(|(_, known)| is_other(*known)) {
             // After a resync, the source's session has the same partition under another key of ours.
             if let Some(earlier) = self.by_name.insert(partition.topic.clone(), id.topic_id) {
                 self.forget_topic(earlier);

@@ -84,8 +84,9 @@ fn plan(
     if described.error_code != 0 {
         return Err(fault(ErrorCode::from_code(described.error_code)));
     }
-    let planned =
-        topic_settings::plan(link, &described.configs, &mut |name, value| validator.is_valid(name, value));
+    let planned = topic_settings::plan(link, name, &described.configs, &mut |name, value| {
+        validator.is_valid(name, value)
+    });
     match ["cleanup.policy", "retention.ms"]
         .into_iter()
         .find(|setting| !planned.configs.contains_key(*setting))

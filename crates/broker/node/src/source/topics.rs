@@ -174,3 +174,32 @@ fn merge(
     }
     Ok(longer)
 }
+
+#[cfg(test)]
+mod tests {
+    use klamm_wire::MetadataResponse;
+    use klamm_wire::metadata::MetadataResponsePartition;
+
+    use super::*;
+
+    /// The leader that is chosen if the brokers 1, 2 and so on report these leaders and epochs.
+    fn chosen(reports: &[(i32, i32)]) -> i32 {
+        let mut listing = Listing::default();
+        for (&(leader_id, leader_epoch), sender) in reports.iter().zip(1..) {
+            let partitions =
+                vec![MetadataResponsePartition { leader_id, leader_epoch, ..Default::default() }];
+            let topic =
+                MetadataResponseTopic { name: Some("a".to_owned()), partitions, ..Default::default() };
+            listing
+                .add((MetadataResponse { topics: vec![topic], ..Default::default() }, 7), sender, &|_| true);
+        }
+        listing.topic("a").unwrap().partitions[0].id
+    }
+
+    #[test]
+    fn a_deposed_leader_does_not_count_although_it_names_itself() {
+        assert_eq!(chosen(&[(1, 4), (2, 5)]), 2);
+        assert_eq!(chosen(&[(3, 5), (2, 4)]), 3);
+        assert_eq!(chosen(&[(3, 5), (2, 5)]), 2);
+    }
+}

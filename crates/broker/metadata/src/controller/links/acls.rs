@@ -115,7 +115,15 @@ fn restricts(denial: Acl<'_>, acl: Acl<'_>) -> bool {
     acl.permission == Permission::Allow
         && topics.is_some_and(|(a, b)| a.has(b.first()) || b.has(a.first()))
         && (denial.principal == acl.principal || [denial.principal, acl.principal].contains(&"User:*"))
-        && (denial.operation == acl.operation || [denial.operation, acl.operation].contains(&Operation::All))
+        && allows(acl.operation, denial.operation)
+}
+
+/// Whether the right to one operation includes some of another.
+fn allows(right: Operation, other: Operation) -> bool {
+    use Operation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
+    let is_implied =
+        matches!((right, other), (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs));
+    is_implied || right == other || right == All || other == All
 }
 
 /// Between two batches, no user may have a right that neither the old nor the new ACLs give.

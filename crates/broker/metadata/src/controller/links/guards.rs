@@ -64,6 +64,10 @@ impl<'a> Guard<'a> {
         if !is_reserved && !self.keeps(name) {
             return Ok(true);
         }
+        // Some versions of Kafka refuse to change a topic that has an unknown setting.
+        if name == ENDED && value.is_none() && !self.has_link() {
+            return Ok(true);
+        }
         let topic = &self.resource.name;
         let message = match &self.link {
             _ if is_broker => format!("The setting {name} belongs to a link. Change it with klamm link."),
@@ -72,12 +76,24 @@ impl<'a> Guard<'a> {
                 "The link {link} sets {name} of the topic {topic}. Change it at the source, or with klamm link set \
                  --topic-config."
             ),
+            None if name == ENDED && value.is_none() => {
+                format!("The setting {name} can be removed only after klamm link delete.")
+            }
             _ => format!(
                 "Only the controller changes {name}. klamm link promote and klamm link failover make a linked topic \
                  writable."
             ),
         };
         Err(ApiError::new(ErrorCode::InvalidConfig, message))
+    }
+
+    /// Whether the link that writes or has written the topic still exists.
+    fn has_link(&self) -> bool {
+        let configs = &self.view.image.configs;
+        let state = TopicLink::of(configs.get(self.resource));
+        state.is_some_and(|state| {
+            definition::read_all(configs.cluster()).values().any(|link| state.is_of(link))
+        })
     }
 
     /// The value in DescribeConfigs, which may be a default or have another spelling than the stored one.

@@ -79,7 +79,11 @@ fn clients_change_neither_links_nor_what_they_manage() {
     assert_eq!(cluster.change(LinkCommand::PROMOTE, cluster.named("t")), None);
     assert_eq!(alter(&mut cluster, TOPIC, "retention.ms", None), None);
     assert_eq!(add_partition(&mut cluster), ErrorCode::None);
-    assert!(alter(&mut cluster, TOPIC, ENDED, None).is_some());
+    assert!(alter(&mut cluster, TOPIC, ENDED, None).unwrap().contains("after klamm link delete"));
+
+    cluster.accept(&command(LinkCommand::DELETE));
+    assert_eq!(alter(&mut cluster, TOPIC, ENDED, None), None);
+    assert_eq!(cluster.image().configs.topic("t").get(ENDED), None);
 }
 
 #[test]

@@ -41,6 +41,8 @@ async fn decide(
         LinkQuery::STATUS => {
             check(Operation::Describe, Resource::Cluster)?;
             if let Some(link) = replicas.links.get(&query.link.name).filter(|_| query.is_promoting) {
+                // It makes the link ask the source more often.
+                check(Operation::Alter, Resource::Cluster)?;
                 *link.promoting_until.lock() = context.now.mono.plus_ms(PROMOTING_MS);
             }
             answer.links = status::of_links(replicas, &query.link.name);

@@ -24,9 +24,7 @@ impl Rounds {
         }
         self.committer.store_recovery_point(&self.link, time_ms).await?;
         self.status.recovery_point_ms = time_ms;
-        if topic_settings::copies_log_starts(self.link.definition()) {
-            self.raise_log_starts(&point).await;
-        }
+        self.raise_log_starts(&point).await;
         Ok(())
     }
 
@@ -38,7 +36,10 @@ impl Rounds {
         }
         let confirmed = &mut self.log_starts.confirmed;
         let mut partitions = Vec::new();
-        for (spans, &topic_id) in point.round.topics.values().zip(point.ids.values()) {
+        for (spans, (name, &topic_id)) in point.round.topics.values().zip(&point.ids) {
+            if !topic_settings::copies_log_starts(self.link.definition(), name) {
+                continue;
+            }
             for (index, span) in (0..).zip(spans).filter(|(_, span)| span.log_start > 0) {
                 if confirmed.insert(TopicIdPartition { topic_id, partition: index }, span.log_start)
                     != Some(span.log_start)

@@ -19,8 +19,9 @@ use klamm_wire::{ApiKey, FetchRequest, MetadataRequest};
 
 use super::checks::Served;
 use super::clusters::{Clusters, Side};
+use super::quirks::{Exchange, Quirk};
 use super::versions::Release;
-use crate::cluster::member::node_at;
+use crate::cluster::member::host as host_of;
 use crate::cluster::network::{Caller, ConnectionId, End, Send};
 use crate::cluster::requests::read;
 
@@ -41,12 +42,21 @@ struct Connection {
     /// Set if it has succeeded.
     id: Option<ConnectionId>,
     has_fetched: bool,
-    calls: VecDeque<(ApiKey, Receiver<PeerResponse>, SourceResponder)>,
+    calls: VecDeque<Call>,
+}
+
+/// A request that waits for its response.
+struct Call {
+    key: ApiKey,
+    request: Bytes,
+    response: Receiver<PeerResponse>,
+    responder: SourceResponder,
 }
 
 pub struct Bridge {
     pub release: Release,
     pub served: Served,
+    pub quirk: Option<Quirk>,
     destination: Side,
     /// By the target's node and its number for the connection.
     connections: BTreeMap<(i32, u64), Connection>,
@@ -63,6 +73,7 @@ impl Bridge {
         Bridge {
             release,
             served: Served::default(),
+            quirk: None,
             destination: Side::Source,
             connections: BTreeMap::new(),
             cuts: BTreeMap::new(),
@@ -84,7 +95,7 @@ impl Bridge {
             }
             let cut_until = self.cuts.get(&(key.0, connection.to)).copied().unwrap_or_default();
             has_worked |= connection.finish_opening(cut_until, clusters);
-            has_worked |= connection.respond(&mut self.served, clusters);
+            has_worked |= connection.respond(&mut self.served, self.quirk, clusters);
         }
         ended.into_iter().for_each(|key| self.close(key, clusters));
         let machines = clusters[Side::Target].machines.values();
@@ -131,7 +142,7 @@ impl Bridge {
     ) -> Connection {
         let side = self.destination;
         let brokers = clusters.brokers(side);
-        let to = Some(node_at(host)).filter(|id| brokers.contains(id)).unwrap_or(brokers[0]);
+        let to = brokers.iter().copied().find(|id| host_of(*id) == host).unwrap_or(brokers[0]);
         let now = clusters.now().mono;
         let cut_until = self.cuts.get(&(from, to)).copied().unwrap_or_default();
         let at = cut_until.max(now).plus_ms(1 + clusters[side].rng.below(20) as i64);
@@ -229,21 +240,25 @@ impl Connection {
         check_request(self.side, key, version, &body);
         cluster.note(&format!("the link sends {key} to node {} of the {:?}", self.to, self.side));
         cluster.trace.bytes(&body);
-        let (sender, receiver) = channel();
+        let (sender, response) = channel();
+        self.calls.push_back(Call { key, request: body.clone(), response, responder: to });
         let caller = Caller::Worker(self.worker, sender);
         let role = ListenerRole::Broker;
         let send = Send { caller, to: self.to, role, channel: None, key, version, timeout_ms, body };
         cluster.network.send(send, cluster.now.mono, &mut cluster.rng);
-        self.calls.push_back((key, receiver, to));
     }
 
-    fn respond(&mut self, served: &mut Served, clusters: &Clusters) -> bool {
-        let Some(response) = self.calls.front().and_then(|(_, it, _)| it.try_recv().ok()) else {
+    fn respond(&mut self, served: &mut Served, quirk: Option<Quirk>, clusters: &mut Clusters) -> bool {
+        let Some(mut response) = self.calls.front().and_then(|call| call.response.try_recv().ok()) else {
             return false;
         };
-        let (key, _, responder) = self.calls.pop_front().expect("it has a response");
+        let Call { key, request, responder, .. } = self.calls.pop_front().expect("it has a response");
         if let (ApiKey::Fetch, Ok((body, version))) = (key, &response) {
             served.add(read(body.clone(), *version), &clusters[Side::Source].images);
+        }
+        if let (Some(quirk), Ok((body, version))) = (quirk, &mut response) {
+            let exchange = Exchange { key, version: *version, request, response: body.clone() };
+            *body = quirk.apply(exchange, &mut clusters[self.side].rng);
         }
         responder.respond(response.map_err(|fault| match fault {
             PeerFault::TimedOut => SourceFault::TimedOut,

@@ -1,11 +1,11 @@
 //! Runs with two clusters and a link between them (invariants 76 to 82).
 //!
 //! * [`clusters`] – the source, the target and a stranger, on one clock
-//! * [`bridge`] – the connections of the target's brokers to the source; [`versions`] – those of old sources
+//! * [`bridge`] – the connections of the target's brokers to the source; [`versions`] and [`quirks`] – how real sources differ
 //! * [`clients`] – producers, pipelines and operators; [`journal`] – what they know
 //! * [`checks`] – what must be true; [`logs`] – the records on the disks
 //! * [`world`] – all of these together; [`faults`] – what fails in it; [`ending`] – failover and promotion
-//! * [`seeded`] – runs in which the seed chooses everything; [`scripts`] – single cases
+//! * [`seeded`] – runs in which the seed chooses everything; [`garbled`] – damaged responses; [`scripts`] – single cases
 
 mod bridge;
 mod checks;
@@ -13,8 +13,10 @@ mod clients;
 mod clusters;
 mod ending;
 mod faults;
+mod garbled;
 mod journal;
 mod logs;
+mod quirks;
 mod scripts;
 mod seeded;
 mod versions;

@@ -26,6 +26,8 @@ pub struct Checker {
     /// The partitions of these topics may stop.
     pub may_stop: BTreeSet<&'static str>,
     pub stops: BTreeSet<Stop>,
+    /// Nothing is checked, because the source does not tell the truth.
+    pub is_off: bool,
     /// The first committed offset that was seen in each partition of the pipelines' input.
     first_inputs: BTreeMap<i32, i64>,
 }
@@ -51,6 +53,9 @@ impl Checker {
 
     /// Checks the partitions of the target whose leaders run, and returns their logs.
     pub fn check(&mut self, clusters: &Clusters, served: &Served, journal: &mut Journal) -> Logs {
+        if self.is_off {
+            return Logs::new();
+        }
         let copies = logs::read_all(clusters, Side::Target);
         for ((topic, index), log) in &copies {
             let link = clusters.link_of(topic).unwrap_or_else(|| panic!("{topic} has lost its link"));

@@ -7,6 +7,7 @@ use klamm_wire::ApiKey;
 use self::steps::Step::*;
 use self::steps::{ALL, CREATE, DESCRIBE, Step, run, run_with, run_with_all};
 use super::clusters::Side::{self, Source, Stranger, Target};
+use super::quirks::Quirk::{EmptyMetadata, Quota, RemoteRead};
 use super::versions::Release;
 use crate::store::Configs;
 
@@ -67,6 +68,23 @@ fn a_fetch_that_was_delayed_for_long_is_not_trusted() {
 #[test]
 fn a_topic_that_is_deleted_at_the_source_stays_and_holds_nothing_back() {
     run(&[COPIED, &[Delete(A), Reports("deleted"), CatchesUp, Has(A, 0, 3)]].concat());
+}
+
+#[test]
+fn the_topics_of_a_starting_broker_do_not_pass_as_deleted() {
+    let starting = [Answer(Some(EmptyMetadata)), Redirect(Source), Write(A, 1), HoldsRecoveryPoint];
+    run_with(Release::Kafka21, &[COPIED, &starting, &[Answer(None), CatchesUp, Has(A, 0, 4)]].concat());
+}
+
+#[test]
+fn fetches_shrink_until_an_old_quota_allows_their_responses() {
+    let backlog = [Create(A, &[]), Write(A, 300), Answer(Some(Quota(20_000)))];
+    run_with(Release::Kafka21, &[&backlog[..], &[Link, CatchesUp, Has(A, 0, 300)]].concat());
+}
+
+#[test]
+fn a_fetch_waits_for_the_tiered_storage_of_the_source() {
+    run(&[Create(A, &[]), Write(A, 3), Answer(Some(RemoteRead(2_000))), Link, CatchesUp, Has(A, 0, 3)]);
 }
 
 #[test]

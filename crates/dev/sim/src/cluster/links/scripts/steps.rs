@@ -18,6 +18,7 @@ use crate::cluster::links::clients::transactions::{Producer, Protocol};
 use crate::cluster::links::clients::{Client, Route};
 use crate::cluster::links::clusters::{Clusters, Shape, Side};
 use crate::cluster::links::journal::Sent;
+use crate::cluster::links::quirks::Quirk;
 use crate::cluster::links::versions::Release;
 use crate::cluster::links::world::World;
 use crate::machine::DIR;
@@ -74,6 +75,8 @@ pub enum Step {
     RedirectFetchers(Side),
     /// From now on, the link's requests of this API wait until the next such step.
     Hold(Option<ApiKey>),
+    /// From now on, the source's responses have this quirk.
+    Answer(Option<Quirk>),
     Wait(i64),
     /// Notes the time. The records before it, up to this offset, need not be copied.
     NoteTime(Topic, i64),
@@ -159,6 +162,7 @@ impl Script {
             Step::Redirect(side) => world.bridge.redirect(side, &mut world.clusters),
             Step::RedirectFetchers(side) => world.bridge.redirect_fetchers(side, &mut world.clusters),
             Step::Hold(key) => world.bridge.hold(key, &mut world.clusters),
+            Step::Answer(quirk) => world.bridge.quirk = quirk,
             Step::Wait(ms) => world.run_for(ms),
             Step::NoteTime(topic, offset) => {
                 world.run_for(10);
