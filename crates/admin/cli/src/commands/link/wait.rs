@@ -3,8 +3,9 @@
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-use klamm_operations::links::{EndedTopics, FailoverLink, PromoteLink};
-use klamm_operations::{Change, Changed, Mode};
+use klamm_client_core::Cluster;
+use klamm_operations::links::{EndedTopics, FailoverLink, PromoteLink, Waiting};
+use klamm_operations::{Change, Changed, LocalBoxFuture, Mode, Result};
 
 use super::outcomes;
 use crate::change::ChangeFlags;
@@ -37,28 +38,34 @@ impl Watcher {
     }
 }
 
+/// Runs a change, and tells what it waits for.
+type RunWith<C> =
+    for<'a> fn(&'a C, &'a Cluster, Mode, Waiting<'a>) -> LocalBoxFuture<'a, Result<EndedTopics>>;
+
 pub async fn promote(change: &PromoteLink, flags: ChangeFlags, context: &Context) -> Done {
-    let cluster = context.cluster().await?;
-    let run = async |mode: Mode| {
-        let watcher = Watcher::start();
-        let outcome = change.run_with(&cluster, mode, &|reason| watcher.borrow_mut().show(reason)).await?;
-        Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().for_cluster(&cluster), outcome })
-    };
-    let describe =
-        |page: &mut Page, it: &EndedTopics| outcomes::ended(page, it, ["Promoted", "Would promote"]);
-    context
-        .change_with(run, flags, Some("End the copy of these topics, and make them writable?"), describe)
-        .await
+    let question = "End the copy of these topics, and make them writable?";
+    end(change, PromoteLink::run_with, question, ["Promoted", "Would promote"], flags, context).await
 }
 
 pub async fn fail_over(change: &FailoverLink, flags: ChangeFlags, context: &Context) -> Done {
+    let question = "Make these topics writable as they are now?";
+    end(change, FailoverLink::run_with, question, ["Failed over", "Would fail over"], flags, context).await
+}
+
+async fn end<C: Change>(
+    change: &C,
+    run_with: RunWith<C>,
+    question: &str,
+    verbs: [&str; 2],
+    flags: ChangeFlags,
+    context: &Context,
+) -> Done {
     let cluster = context.cluster().await?;
     let run = async |mode: Mode| {
         let watcher = Watcher::start();
-        let outcome = change.run_with(&cluster, mode, &|reason| watcher.borrow_mut().show(reason)).await?;
+        let outcome = run_with(change, &cluster, mode, &|reason| watcher.borrow_mut().show(reason)).await?;
         Ok(Changed { dry_run: mode.is_dry_run(), command: change.command().for_cluster(&cluster), outcome })
     };
-    let describe =
-        |page: &mut Page, it: &EndedTopics| outcomes::ended(page, it, ["Failed over", "Would fail over"]);
-    context.change_with(run, flags, Some("Make these topics writable as they are now?"), describe).await
+    let describe = |page: &mut Page, it: &EndedTopics| outcomes::ended(page, it, verbs);
+    context.change_with(run, flags, Some(question), describe).await
 }
