@@ -108,6 +108,16 @@ fn a_preview_changes_nothing_and_a_fault_refuses_the_link() {
     target.ok("topic create orders");
     target.ok("record produce orders own");
     assert_has(&target.fails(&create("--topic orders")), "--exclude orders");
+    target.ok("topic create payments");
+    target.ok("record produce payments own");
+    let conflicts = target.fails(&create("--topic 'orders|payments'"));
+    assert_has(&conflicts, "topics orders, payments: ");
+    assert_has(&conflicts, "--exclude orders --exclude payments");
+    target.file("iam.properties", "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\n");
+    let refusal = target.fails(&create("--topic orders --from-config iam.properties"));
+    for part in ["(AWS_MSK_IAM) is not supported", "SCRAM-SHA-512", "client certificates"] {
+        assert_has(&refusal, part);
+    }
     assert_eq!(target.run("link create old --topic orders").status, 2);
     assert_eq!(target.json("link list")["items"], json!([]));
 }
@@ -220,6 +230,47 @@ fn a_copy_that_the_source_has_overtaken_is_not_equal() {
     produce(&source, "d\ne\n");
     source.ok("topic delete-records orders --all --yes");
     assert_has(&target.fails("link verify old"), "begins after the end of the copy");
+}
+
+#[test]
+fn a_copy_may_begin_after_both_log_starts() {
+    let source = source("");
+    source.ok("topic delete-records orders --partition 0 --before 1 --yes");
+    // With a retention of its own, the copy keeps the log start 0.
+    let target = Dev::start();
+    let options = "--topic orders --since now --topic-config retention.ms=60d";
+    target.ok(&format!("link create old --from {} {options}", source.address));
+    produce(&source, "d\n");
+    until(&target, |link| link["topics"][0]["partitions"][0]["end_offset"] == 4);
+    target.until(&format!("record consume orders {RECORDS}"), |records| records == "3=d ");
+    assert_has(&target.ok("link verify old"), "Compared 1 record, and found no difference.");
+}
+
+#[test]
+fn one_remedy_covers_all_stopped_topics_and_deleted_topics_need_no_attention() {
+    let source = source("");
+    source.ok("topic create payments");
+    source.ok("record produce payments a");
+    let target = target(&source, "--topic orders --topic payments");
+    assert_has(&target.ok("link verify old"), "Compared 4 records");
+    target.ok("link pause old");
+    for topic in ["orders", "payments"] {
+        source.ok(&format!("record produce {topic} missed --partition 0"));
+        source.ok(&format!("topic delete-records {topic} --all --yes"));
+    }
+    target.ok("link resume old");
+    until(&target, |link| {
+        link["problems"][0]["kind"] == "overtaken" && link["problems"][0]["partitions"] == 2
+    });
+    assert_has(&target.fails("link promote old --yes"), "`klamm link resync old orders payments`");
+
+    target.ok("link failover old --yes");
+    until(&target, |link| link["later_offsets"] == 2);
+    assert_has(&target.run("link list").stderr, "needs attention");
+    drop(source);
+    target.ok("topic delete orders payments --yes");
+    until(&target, |link| link["topics"] == json!([]));
+    assert_eq!(target.run("link list").stderr, "");
 }
 
 #[test]

@@ -67,6 +67,8 @@ fn the_properties_of_a_client_cannot_name_a_file_of_the_node() {
         target.api().post("/links?dry_run=true", link)
     };
     assert!(create(with_path.clone()).fault(400)["message"].as_str().unwrap().contains("a link cannot use"));
+    let iam = create("security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM".to_owned());
+    assert!(iam.fault(400)["message"].as_str().unwrap().contains("IAM login"));
     let authority = std::fs::read_to_string(source.file("ca.pem")).unwrap().replace('\n', "\\n");
     let mut lines = Vec::from_iter(
         with_path.lines().filter(|line| line.starts_with("sasl.") || line.starts_with("security.")),

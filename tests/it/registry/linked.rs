@@ -156,6 +156,22 @@ fn a_failover_of_the_copy_of_a_rest_api_skips_ids_once() {
 }
 
 #[test]
+fn a_copied_mode_that_refuses_schemas_gives_a_warning() {
+    let (source, target) = linked(Way::Topic);
+    let run =
+        |words: &str| outcome(&format!("link {words} --bootstrap-server localhost:{}", target.node.port)).1;
+    let text = run("failover old --dry-run");
+    assert!(text.contains("Would fail over") && !text.contains("READWRITE"), "{text}");
+    source.change("PUT", "/mode", &json!({"mode": "READONLY"}));
+    for text in ["promote old --yes", "failover old --dry-run"].map(run) {
+        assert!(text.contains("READONLY for the registry") && text.contains("READWRITE"), "{text}");
+    }
+    assert_eq!(target.api.try_register("new").0, 422);
+    target.change("PUT", "/mode", &json!({"mode": "READWRITE"}));
+    assert_eq!(target.api.register("new"), 5);
+}
+
+#[test]
 fn another_schema_for_a_version_stops_the_copy_until_a_resync() {
     let (source, target) = linked(Way::Rest);
     let target = target.after_kill();

@@ -2,10 +2,11 @@
 //!
 //! - [`ask`]: time limits and partial results; [`permission`]: what the user may do
 //! - [`layout`]: brokers, topics and replicas; [`moving`]: reassignments
-//! - [`offsets`]: where partitions begin and end; [`sizes`]: their sizes
+//! - [`offsets`]: where partitions begin and end; [`sizes`]: their sizes; `batches`: Fetch and Produce
 //! - [`coordinators`]: requests about groups and transactions
 
 pub mod ask;
+pub(crate) mod batches;
 pub mod coordinators;
 pub mod layout;
 pub mod moving;

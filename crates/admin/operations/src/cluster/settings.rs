@@ -7,6 +7,7 @@ use klamm_client_core::{ClientFault, Cluster};
 use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};
 
+use crate::brokers::ask;
 use crate::{Fault, Result};
 
 /// `None` if the setting has no value, or the broker does not know it.
@@ -17,6 +18,19 @@ pub async fn of_broker(cluster: &Cluster, id: i32, setting: &str) -> Result<Opti
     let request = request(ResourceType::Broker, vec![id.to_string()], setting);
     let response = cluster.node(id).await?.call(&request).await?;
     values(response).into_values().next().unwrap_or(Ok(None))
+}
+
+/// The setting of each topic, from one request.
+///
+/// # Errors
+/// No broker responds. Each topic has its own result.
+pub async fn of_topics(
+    cluster: &Cluster,
+    names: Vec<String>,
+    setting: &str,
+) -> Result<BTreeMap<String, Result<Option<String>>>> {
+    let request = request(ResourceType::Topic, names, setting);
+    Ok(values(ask::any(cluster, || cluster.send_to_any(&request)).await?))
 }
 
 pub(super) fn request(kind: ResourceType, names: Vec<String>, setting: &str) -> DescribeConfigsRequest {

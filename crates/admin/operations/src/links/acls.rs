@@ -7,7 +7,7 @@ use klamm_link::selection::is_internal;
 use klamm_security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType, WILDCARD};
 use klamm_wire::link::{LinkDefinition, LinkedAcl, LinkedTopicStatus, SourceSurvey};
 
-use super::problems::some_of;
+use super::names::some_of;
 use crate::Result;
 use crate::access::acls::{borrowed, describe};
 use crate::brokers::layout::Layout;

@@ -10,10 +10,10 @@ use klamm_wire::link::{LinkCommand, LinkDefinition};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::names::some_of;
 use super::observed::{Answers, Observed, until_visible};
 use super::options::{LinkOptions, LinkRemovals, LinkSettings};
 use super::preview::{self, LinkPreview};
-use super::problems::some_of;
 use super::{requests, schemas};
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 

@@ -7,8 +7,9 @@ use klamm_wire::link::{LinkCommand, LinkDefinition, LinkStatus, LinkedTopicChang
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::names::some_of;
 use super::observed::{Observed, until_visible};
-use super::problems::{self, some_of};
+use super::problems;
 use super::summary::LinkState;
 use super::{requests, warnings};
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};

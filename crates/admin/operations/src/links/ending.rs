@@ -10,10 +10,10 @@ use klamm_wire::link::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::names::some_of;
 use super::observed::Observed;
-use super::problems::some_of;
-use super::requests;
 use super::summary::RecoveryPoint;
+use super::{modes, requests};
 use crate::brokers::ask::Missing;
 use crate::{Fault, FaultKind, Mode, Result};
 
@@ -142,6 +142,7 @@ impl Ending<'_> {
             );
             outcome.warnings.insert(0, text);
         }
+        outcome.warnings.extend(modes::warning(self.cluster, &after.link, &outcome.topics).await);
         Ok((EndedTopics { ends_link, ..outcome }, after))
     }
 

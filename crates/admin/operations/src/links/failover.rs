@@ -9,7 +9,6 @@ use serde::Deserialize;
 
 use super::ending::{EndedTopics, Ending, Waiting};
 use super::observed::Observed;
-use super::problems::some_of;
 use super::warnings;
 use crate::{Change, CommandLine, LocalBoxFuture, Mode, Result};
 
@@ -84,11 +83,9 @@ fn risks(ending: &Ending<'_>, observed: &Observed) -> Vec<String> {
     });
     let alive = "The source has answered a moment ago. Records that it still takes are not copied; `klamm link promote` \
                  waits for all of them.";
-    let selected = observed.sources.keys().filter(|name| !observed.topics.contains_key(*name));
-    let absent = Vec::from_iter(selected.filter(|_| ending.ends_link(observed)));
     let risks = [
         warnings::uncovered(observed, &linked),
-        (!absent.is_empty()).then(|| format!("The link selects {}, but has no copy.", some_of(&absent))),
+        observed.without_copy().filter(|_| ending.ends_link(observed)),
         is_alive.then(|| alive.to_owned()),
         (!ending.ends_link(observed)).then(|| SOME_TOPICS.to_owned()),
     ];

@@ -1,10 +1,11 @@
 //! Links, which copy topics from another cluster at equal offsets (ADR 0028). Only brokers talk to the source.
 //!
 //! - [`requests`]: questions to brokers and commands for the controller; [`observed`]: the merged answers of all brokers
-//! - `summary`, `details`: what `list` and `describe` show; `problems`: faults in groups; `warnings`: what to keep in mind
+//! - `summary`, `details`: what `list` and `describe` show; `warnings`: what to keep in mind
+//! - `problems`: faults in groups; `remedy`: one remedy for all topics of a group; `names`: lists in sentences
 //! - `options`: what a user can choose; `configure`: `create` and `set`; `preview`: what a link would copy
-//! - `schemas`: whether the registry of this cluster can serve the copied schemas
-//! - `acls`: where copied ACLs allow too much or too little
+//! - `schemas`: whether the registry of this cluster can serve the copied schemas; `modes`: whether it takes new ones
+//! - `acls`: where copied ACLs allow too much or too little; `login`: a login that links lack
 //! - `control`: `pause`, `resume`, `resync` and `delete`
 //! - `promote` and `failover` make topics writable; `ending`: their common steps; `readiness`: when a promotion loses nothing
 //!
@@ -16,12 +17,16 @@ mod control;
 mod details;
 mod ending;
 mod failover;
+mod login;
+mod modes;
+mod names;
 pub mod observed;
 mod options;
 mod preview;
 mod problems;
 mod promote;
 mod readiness;
+mod remedy;
 pub mod requests;
 mod schemas;
 mod summary;
@@ -34,6 +39,7 @@ pub use details::{
 };
 pub use ending::{EndedTopics, LinkTransaction, Waiting};
 pub use failover::FailoverLink;
+pub use login::check_login;
 pub use options::{ClientProperties, LinkOptions, LinkRemovals, LinkSettings};
 pub use preview::{LinkPreview, PreviewedTopic};
 pub use problems::LinkProblem;

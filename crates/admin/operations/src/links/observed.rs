@@ -6,10 +6,11 @@ use std::time::{Duration, Instant};
 use klamm_client_core::{Cluster, Connection};
 use klamm_config::nearest;
 use klamm_wire::link::{
-    LinkAnswer, LinkDefinition, LinkId, LinkQuery, LinkStatus, LinkedPartitionStatus, LinkedTopicStatus,
-    RoundsStatus, SourceTopicStatus,
+    LinkAnswer, LinkDefinition, LinkFault, LinkId, LinkQuery, LinkStatus, LinkedPartitionStatus,
+    LinkedTopicStatus, RoundsStatus, SourceTopicStatus,
 };
 
+use super::names::some_of;
 use super::requests;
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::layout::Layout;
@@ -110,6 +111,7 @@ impl Answers {
         let statuses = || known().map(|(_, it)| it).filter(|it| it.definition.tag == newest.definition.tag);
         statuses().flat_map(|status| &status.topics).for_each(|topic| observed.add_topic(topic));
         statuses().for_each(|status| observed.add_partitions(status));
+        observed.forget_outdated_sources();
         Some(observed)
     }
 }
@@ -153,6 +155,28 @@ impl Observed {
                 known.insert(partition.index, partition.clone());
             }
         }
+    }
+
+    /// The rounds learn only later that a topic has ended or was deleted in this cluster, and not at all while the source
+    /// is gone.
+    fn forget_outdated_sources(&mut self) {
+        let is_ended = self.link.state == LinkDefinition::ENDED;
+        self.sources.retain(|name, source| {
+            let copy = self.topics.get(name);
+            match copy.is_some_and(|topic| topic.ended_ms >= 0) {
+                true => source.fault = LinkFault::default(),
+                false => source.later_offsets = 0,
+            }
+            let is_selected =
+                source.changed_ms >= 0 || !(source.fault.is_none() || source.fault.kind == "deleted");
+            copy.is_some() || (is_selected && !is_ended)
+        });
+    }
+
+    /// A warning about the selected topics that have no copy.
+    pub fn without_copy(&self) -> Option<String> {
+        let names = Vec::from_iter(self.sources.keys().filter(|name| !self.topics.contains_key(*name)));
+        (!names.is_empty()).then(|| format!("The link selects {}, but has no copy.", some_of(&names)))
     }
 
     /// The topics that are not writable yet.
@@ -213,5 +237,43 @@ pub(super) async fn until_visible(
         && began.elapsed() < VISIBLE_WAIT
     {
         tokio::time::sleep(VISIBLE_PAUSE).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rounds_say_nothing_about_topics_that_are_deleted_here() {
+        let source = |(name, later_offsets, kind): (&str, i64, &str)| SourceTopicStatus {
+            name: name.into(),
+            later_offsets,
+            fault: LinkFault { kind: kind.into(), ..Default::default() },
+            ..Default::default()
+        };
+        let topic = |(name, ended_ms): (&str, i64)| LinkedTopicStatus {
+            name: name.into(),
+            ended_ms,
+            ..Default::default()
+        };
+        let sources = [
+            ("again", 1, ""),
+            ("ended", 2, "deleted"),
+            ("gone", 3, ""),
+            ("lost", 0, "deleted"),
+            ("taken", 0, "conflict"),
+        ];
+        let status = LinkStatus {
+            topics: [("again", -1), ("ended", 5)].map(topic).into(),
+            runs_rounds: true,
+            rounds: RoundsStatus { topics: sources.map(source).into(), ..Default::default() },
+            ..Default::default()
+        };
+        let answers = vec![LinkAnswer { links: vec![status], ..Default::default() }];
+        let observed = Answers { answers, missing: Vec::new() }.merged("").unwrap();
+        let expected = [("again", 0, ""), ("ended", 2, ""), ("taken", 0, "conflict")].map(source);
+        assert_eq!(observed.without_copy().unwrap(), "The link selects taken, but has no copy.");
+        assert_eq!(Vec::from_iter(observed.sources.into_values()), expected);
     }
 }

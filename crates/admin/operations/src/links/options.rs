@@ -12,6 +12,7 @@ use klamm_wire::link::LinkDefinition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::login::check_login;
 use crate::configs::{self, ConfigKind};
 use crate::units::time_text;
 use crate::{CommandLine, Fault, Result};
@@ -177,7 +178,9 @@ impl LinkOptions {
             link.bootstrap_servers = addresses.iter().map(ToString::to_string).collect();
         }
         if let Some(client) = &self.client {
-            link.client = to_list(client.parse()?);
+            let client = client.parse()?;
+            check_login(&client)?;
+            link.client = to_list(client);
         }
         if let Some(url) = &self.schemas_from {
             check_url(url)?;

@@ -8,13 +8,14 @@ use klamm_wire::link::{LinkDefinition, SourceSurvey, SurveyedTopic};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::problems::{self, LinkProblem, some_of};
+use super::names::some_of;
+use super::problems::{self, LinkProblem};
 use super::{acls, schemas};
 use crate::access::users;
 use crate::brokers::ask::{self, Missing, optional};
 use crate::brokers::layout::Layout;
 use crate::configs::{self, ConfigKind, ConfigOrigin};
-use crate::{Fault, FaultKind, Result};
+use crate::{FaultKind, Result};
 
 const DEFAULT_FACTOR: &str = "default.replication.factor";
 
@@ -107,10 +108,7 @@ fn judge(survey: &SourceSurvey) -> Result<Vec<String>> {
     let Some((kind, _)) = refusing.first() else {
         return Ok(problems.iter().map(|it| format!("{}. {}", it.in_words(), it.remedy)).collect());
     };
-    let causes = Vec::from_iter(refusing.iter().map(|(_, it)| it.in_words()));
-    let mut remedies = Vec::from_iter(refusing.iter().map(|(_, it)| it.remedy.as_str()));
-    remedies.dedup();
-    Err(Fault::new(*kind, causes.join("; ")).with_remedy(remedies.join(" ")))
+    Err(problems::refusal(*kind, refusing.iter().map(|(_, it)| *it)))
 }
 
 /// A login that the source refuses is `Invalid`: `Unauthenticated` would end the session in this cluster's console.

@@ -6,11 +6,11 @@ use klamm_wire::link::LinkFault;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::names::some_of;
 use super::observed::Observed;
+use super::remedy;
 use crate::cluster::words::counted;
-
-/// Maximum number of names in a sentence.
-const NAMES_MAX: usize = 5;
+use crate::{Fault, FaultKind};
 
 /// Faults that differ only in their topic, partition or offset.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -19,8 +19,9 @@ pub struct LinkProblem {
     pub kind: String,
     /// What is affected, such as `orders-0 and 11 other partitions`. Null if it is the whole link.
     pub subject: Option<String>,
-    /// The cause and the remedy of the first fault.
+    /// The cause of the first fault.
     pub cause: String,
+    /// It covers all topics.
     pub remedy: String,
     pub topics: BTreeSet<String>,
     /// Number of partitions; 0 for faults of whole topics or of the link.
@@ -73,26 +74,30 @@ fn problem(group: &[Placed<'_>]) -> LinkProblem {
     let topics: BTreeSet<String> =
         group.iter().filter(|it| !it.0.is_empty()).map(|it| it.0.to_owned()).collect();
     let partitions = group.iter().filter(|it| it.1.is_some()).count();
-    let with_others = |first: String, count: usize, noun: &str| match count {
-        0 | 1 => first,
-        _ => format!("{first} and {}", counted(count - 1, noun)),
-    };
-    let subject = match partition {
-        _ if topic.is_empty() => None,
-        Some(index) => Some(with_others(format!("{topic}-{index}"), partitions, "other partition")),
-        None => Some(with_others(format!("topic {topic}"), topics.len(), "other topic")),
-    };
-    let LinkFault { kind, cause, remedy } = fault.clone();
-    LinkProblem { kind, subject, cause, remedy, topics, partitions }
+    let subject = (!topic.is_empty()).then(|| subject(topic, partition, &topics, partitions));
+    let remedy = remedy::for_all(fault, topic, &topics);
+    LinkProblem { kind: fault.kind.clone(), subject, cause: fault.cause.clone(), remedy, topics, partitions }
 }
 
-/// The first names, and the number of the others.
-pub(super) fn some_of(names: &[impl AsRef<str>]) -> String {
-    let first = Vec::from_iter(names.iter().take(NAMES_MAX).map(AsRef::as_ref)).join(", ");
-    match names.len().saturating_sub(NAMES_MAX) {
-        0 => first,
-        others => format!("{first} and {others} more"),
+/// `topic` and `partition` are the place of the first fault.
+fn subject(topic: &str, partition: Option<i32>, topics: &BTreeSet<String>, partitions: usize) -> String {
+    let names = some_of(&Vec::from_iter(topics));
+    let others = counted(partitions.saturating_sub(1), "other partition");
+    match (partition, topics.len()) {
+        (None, 1) => format!("topic {topic}"),
+        (None, _) => format!("topics {names}"),
+        (Some(index), _) if partitions == 1 => format!("{topic}-{index}"),
+        (Some(index), 1) => format!("{topic}-{index} and {others}"),
+        (Some(index), _) => format!("{topic}-{index} and {others} of {names}"),
     }
+}
+
+/// Refuses a change with the causes and the remedies of all these problems.
+pub(super) fn refusal<'a>(kind: FaultKind, problems: impl Iterator<Item = &'a LinkProblem>) -> Fault {
+    let (causes, mut remedies): (Vec<_>, Vec<_>) =
+        problems.map(|it| (it.in_words(), it.remedy.as_str())).unzip();
+    remedies.dedup();
+    Fault::new(kind, causes.join("; ")).with_remedy(remedies.join(" "))
 }
 
 #[cfg(test)]
@@ -114,10 +119,10 @@ mod tests {
         ];
         let problems = grouped(&mut faults.iter().map(|(topic, index, fault)| (*topic, *index, fault)));
         let expected = [
-            "a-0 and 1 other partition: the copy ends at offset 5",
+            "a-0 and 1 other partition of a, b: the copy ends at offset 5",
             "a-1: cannot read from one:9092",
             "a-2: cannot read from two:9092",
-            "topic c and 1 other topic: no Read on c at the source",
+            "topics c, d: no Read on c at the source",
         ];
         assert_eq!(Vec::from_iter(problems.iter().map(LinkProblem::in_words)), expected);
     }

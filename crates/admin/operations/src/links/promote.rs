@@ -9,8 +9,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ending::{EndedTopics, Ending, Waiting};
+use super::names::some_of;
 use super::observed::Observed;
-use super::problems::some_of;
 use super::readiness::{self, Readiness};
 use super::{acls, warnings};
 use crate::brokers::permission;
@@ -75,8 +75,10 @@ impl PromoteLink {
             }
             let deleted = deleted_at_source(&ending, &observed);
             let locked = acls::locked_out(cluster, &observed.link, &ending.linked(&observed)).await;
+            let checked = BTreeSet::from_iter(observed.topics.keys().cloned());
             let (mut outcome, after) = ending.run(observed, mode).await?;
             outcome.warnings.splice(0..0, deleted.into_iter().chain(locked));
+            outcome.failures.extend(unchecked(&checked, &outcome.topics));
             match mode {
                 // A promotion waits until the source has ended its transactions.
                 Mode::DryRun => outcome.aborted_transactions.clear(),
@@ -180,4 +182,28 @@ fn deleted_at_source(ending: &Ending<'_>, observed: &Observed) -> Option<String>
     let deleted = Vec::from_iter(names.filter(|name| observed.is_deleted_at_source(name)));
     (!deleted.is_empty())
         .then(|| format!("The source has deleted {}. The copy becomes writable as it is.", some_of(&deleted)))
+}
+
+/// The end of a link includes the topics that were linked after the last look at it.
+fn unchecked(checked: &BTreeSet<String>, ended: &[String]) -> Option<String> {
+    let names = Vec::from_iter(ended.iter().filter(|name| !checked.contains(*name)));
+    (!names.is_empty()).then(|| {
+        format!(
+            "The link began to copy {} during the promotion. The copy is writable, but may lack records. Stop the \
+             clients that still use the source, and compare with `klamm link verify`.",
+            some_of(&names)
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_topic_that_appears_during_a_promotion_is_a_failure() {
+        let checked = BTreeSet::from(["a".to_owned()]);
+        assert_eq!(unchecked(&checked, &["a".into()]), None);
+        assert!(unchecked(&checked, &["a".into(), "new".into()]).unwrap().contains("to copy new during"));
+    }
 }

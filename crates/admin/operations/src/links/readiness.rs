@@ -2,8 +2,9 @@
 
 use klamm_wire::link::{LinkDefinition, LinkedPartitionStatus, LinkedTopicStatus, RoundsStatus};
 
+use super::names::some_of;
 use super::observed::Observed;
-use super::problems::{self, some_of};
+use super::problems;
 use super::summary::held_back_by;
 use crate::{Fault, FaultKind, Result};
 
@@ -18,23 +19,23 @@ pub(super) struct Readiness {
 /// Refuses a promotion that could wait for ever.
 pub(super) fn check(observed: &Observed) -> Result<()> {
     let name = &observed.link.name;
-    let refusal =
-        |cause: String| Fault::new(FaultKind::Conflict, format!("cannot promote link {name}: {cause}"));
+    let failure = format!("cannot promote link {name}");
     if observed.link.state == LinkDefinition::PAUSED {
-        return Err(refusal("it is paused".to_owned()).with_remedy(format!(
+        return Err(Fault::new(FaultKind::Conflict, "it is paused").context(failure).with_remedy(format!(
             "Continue it with `klamm link resume {name}`, or make the copies writable as they are with \
              `klamm link failover {name}`."
         )));
     }
     // A stopped partition holds back the recovery point of all topics.
     let topics = observed.linked().filter(|topic| !observed.is_deleted_at_source(&topic.name));
-    let mut partitions =
-        topics.flat_map(|topic| observed.partitions_of(topic)).filter_map(|(_, status)| status);
-    match partitions.find(|status| status.state == LinkedPartitionStatus::STOPPED) {
-        Some(it) => Err(refusal(format!("{}-{} has stopped: {}", it.topic, it.index, it.fault.cause))
-            .with_remedy(&it.fault.remedy)),
-        None => Ok(()),
+    let partitions = topics.flat_map(|topic| observed.partitions_of(topic)).filter_map(|(_, status)| status);
+    let stopped = partitions.filter(|status| status.state == LinkedPartitionStatus::STOPPED);
+    let stops = problems::grouped(&mut stopped.map(|it| (it.topic.as_str(), Some(it.index), &it.fault)));
+    if stops.is_empty() {
+        return Ok(());
     }
+    Err(problems::refusal(FaultKind::Conflict, stops.iter())
+        .context(format!("{failure}, whose copying has stopped")))
 }
 
 impl Readiness {
@@ -159,7 +160,10 @@ mod tests {
         assert_eq!(check(&paused), Ok(()));
         paused.link.state = LinkDefinition::PAUSED;
         assert!(check(&paused).unwrap_err().remedy.unwrap().contains("klamm link resume"));
-        let stopped = observed(|_, _, partition| partition.state = LinkedPartitionStatus::STOPPED);
-        assert!(check(&stopped).unwrap_err().message.contains("a-0 has stopped"));
+        let stopped = observed(|_, _, partition| {
+            partition.state = LinkedPartitionStatus::STOPPED;
+            partition.fault.kind = "diverged".into();
+        });
+        assert!(check(&stopped).unwrap_err().message.contains("has stopped: a-0"));
     }
 }

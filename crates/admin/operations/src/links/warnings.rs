@@ -2,9 +2,12 @@
 
 use klamm_wire::link::{LinkDefinition, LinkedTopicStatus};
 
+use super::names::some_of;
 use super::observed::Observed;
-use super::problems::some_of;
 use crate::cluster::words::counted;
+
+/// Maximum time for which the source of an ended link may be silent. It is asked every ten seconds.
+const SILENCE_MAX_MS: i64 = 60_000;
 
 pub(super) fn of_link(observed: &Observed) -> Vec<String> {
     let linked = Vec::from_iter(observed.linked());
@@ -16,7 +19,7 @@ pub(super) fn of_link(observed: &Observed) -> Vec<String> {
         unreported(observed, &linked),
         uncovered(observed, &linked),
         later_records(observed, &all),
-        needless(observed),
+        unwatched(observed),
         (observed.link.state == LinkDefinition::PAUSED).then(|| {
             format!(
                 "The link is paused, so the copies fall behind. `klamm link resume {}` continues it.",
@@ -27,13 +30,14 @@ pub(super) fn of_link(observed: &Observed) -> Vec<String> {
     warnings.into_iter().flatten().collect()
 }
 
-/// The source of an ended link is usually switched off some day.
-fn needless(observed: &Observed) -> Option<String> {
-    let has_fault = observed.rounds.as_ref().is_some_and(|rounds| !rounds.faults.is_empty());
-    (observed.link.state == LinkDefinition::ENDED && has_fault).then(|| {
+/// The source of an ended link is usually switched off some day, so the brokers report no fault for it.
+fn unwatched(observed: &Observed) -> Option<String> {
+    let ended_ms = observed.topics.values().map(|topic| topic.ended_ms).max()?;
+    let silent_ms = observed.now_ms - observed.rounds.as_ref()?.observed_ms.max(ended_ms);
+    (observed.link.state == LinkDefinition::ENDED && silent_ms > SILENCE_MAX_MS).then(|| {
         format!(
-            "The link has ended, and only watches the source for later records. If the source is gone for good, run \
-             `klamm link delete {}`.",
+            "The link has not been able to read the source lately, so it cannot tell whether that has later records. If \
+             the source is gone for good, run `klamm link delete {}`.",
             observed.link.name
         )
     })
@@ -73,4 +77,28 @@ pub(super) fn later_records(observed: &Observed, topics: &[&LinkedTopicStatus]) 
             some_of(&Vec::from_iter(later.iter().map(|source| &source.name)))
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_wire::link::RoundsStatus;
+
+    use super::*;
+
+    #[test]
+    fn an_ended_link_says_when_it_cannot_watch_its_source() {
+        let warns = |state, ended_ms, observed_ms| {
+            let observed = Observed {
+                link: LinkDefinition { state, ..Default::default() },
+                now_ms: 100_000,
+                topics: [("a".into(), LinkedTopicStatus { ended_ms, ..Default::default() })].into(),
+                rounds: Some(RoundsStatus { observed_ms, ..Default::default() }),
+                ..Observed::default()
+            };
+            unwatched(&observed).is_some()
+        };
+        assert!(warns(LinkDefinition::ENDED, 0, -1) && warns(LinkDefinition::ENDED, 0, 30_000));
+        assert!(!warns(LinkDefinition::ENDED, 90_000, -1) && !warns(LinkDefinition::ENDED, 0, 90_000));
+        assert!(!warns(LinkDefinition::ACTIVE, 0, -1));
+    }
 }

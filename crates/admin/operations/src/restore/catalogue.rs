@@ -9,8 +9,9 @@ use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_records::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits, Scratch};
 use klamm_remote::{Catalogue, Event, METADATA_TOPIC, metadata_partition};
 
+use super::leaders;
 use super::workers::{self, Progress};
-use super::{batches, leaders};
+use crate::brokers::batches;
 use crate::brokers::layout::TopicLayout;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result};

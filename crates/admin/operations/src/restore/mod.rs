@@ -9,7 +9,7 @@
 //! Each step skips what is done, so an interrupted restore can be run again.
 //!
 //! - `store`: segments; `backup`: everything else in the store; `supply`: the batches of both
-//! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`; `batches`: Fetch and Produce
+//! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`
 //! - `survey`, `partition`, `applications`: the plan; `apply`: the order of the steps; `journal`: earlier runs
 //! - `owners`, `topics`, `leaders`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
 //! - `outcome`, `losses`, `warnings`: the report
@@ -18,7 +18,6 @@ mod acls;
 mod applications;
 mod apply;
 mod backup;
-mod batches;
 mod catalogue;
 mod groups;
 mod journal;

@@ -9,12 +9,12 @@ use klamm_records::{BatchHeader, BatchView, patch};
 use klamm_wire::ProduceRequest;
 
 use super::backup::{Backup, EXCLUDE};
-use super::batches;
 use super::leaders::{self, FOREIGN_PRODUCER};
 use super::partition::PlannedPartition;
 use super::store::Reader;
 use super::supply::{Batch, Supply};
 use crate::brokers::ask::only;
+use crate::brokers::batches;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result};
 

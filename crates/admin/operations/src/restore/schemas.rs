@@ -8,13 +8,15 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use klamm_client_core::{Cluster, TopicPartition};
-use klamm_records::{AnyBatch, BatchBuilder, BatchOptions, Batches, Limits, Scratch};
+use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 use klamm_remote::METADATA_TOPIC;
 use serde_json::{Value, json};
 
-use super::{batches, leaders};
+use super::leaders;
+use crate::brokers::batches;
 use crate::brokers::layout::Layout;
 use crate::brokers::permission::refusal;
+use crate::schemas::stored;
 use crate::{Fault, Result};
 
 const SKIPPED_IDS: i32 = 1_000;
@@ -38,12 +40,7 @@ async fn skip(cluster: &Cluster, id: &TopicPartition) -> Result<()> {
     let layout = Layout::all(cluster).await?;
     let identity = layout.topic(METADATA_TOPIC).or_else(|_| layout.topic(&id.topic))?.id;
     let mut ids = Ids::new(format!("__restored_{identity}"));
-    let mut offset = range.start;
-    while offset < range.end {
-        let batches = batches::fetch(cluster, id, offset).await?;
-        let next = ids.replay(&batches).filter(|next| *next > offset);
-        offset = next.ok_or_else(|| Fault::invalid(format!("cannot read the batch at offset {offset}")))?;
-    }
+    stored::read(cluster, id, range, &mut |key, value| ids.note(key, value)).await?;
     if ids.is_done {
         return Ok(());
     }
@@ -62,23 +59,6 @@ struct Ids {
 impl Ids {
     fn new(marker: String) -> Ids {
         Ids { highest: BTreeMap::from([(String::new(), 0)]), marker, is_done: false }
-    }
-
-    /// Returns the offset after the whole batches, or `None` if one cannot be read.
-    fn replay(&mut self, batches: &[u8]) -> Option<i64> {
-        let mut scratch = Scratch::default();
-        let limits = Limits::default();
-        let mut next = None;
-        for batch in Batches::new(batches).map_while(|batch| batch.ok()) {
-            batch.check_crc().ok()?;
-            let AnyBatch::V2(view) = batch else { return None };
-            let mut records = view.records(&mut scratch, &limits).ok()?;
-            while let Some(record) = records.next().transpose().ok()? {
-                self.note(&parse(record.key), &parse(record.value));
-            }
-            next = Some(batch.last_offset() + 1);
-        }
-        next
     }
 
     fn note(&mut self, key: &Value, value: &Value) {
@@ -127,11 +107,6 @@ fn deletion(subject: &str, version: i32) -> (String, Option<String>) {
     (key, Some(json!({ "subject": subject, "version": version }).to_string()))
 }
 
-/// Null for what is not JSON, which registries skip too.
-fn parse(bytes: Option<&[u8]>) -> Value {
-    serde_json::from_slice(bytes.unwrap_or_default()).unwrap_or(Value::Null)
-}
-
 /// The prefix of the context, and the name within it.
 fn split(subject: &str) -> (&str, &str) {
     match subject.strip_prefix(":.").and_then(|rest| rest.split_once(':')) {
@@ -155,7 +130,8 @@ mod tests {
         let batch = ids.skipping_batch(0).expect("small");
         for (marker, is_done) in [("first", true), ("second", false)] {
             let mut after = Ids::new(marker.into());
-            assert_eq!((after.replay(&batch), after.is_done), (Some(10), is_done));
+            let next = stored::replay(&batch, &mut |key, value| after.note(key, value));
+            assert_eq!((next, after.is_done), (Some(10), is_done));
             let highest = Vec::from_iter(after.highest.iter().map(|(prefix, id)| (prefix.as_str(), *id)));
             assert_eq!(highest, [("", 1_007), (":.empty:", 1_000), (":.sales:", 1_020)]);
         }

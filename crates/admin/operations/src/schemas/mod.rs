@@ -4,6 +4,7 @@
 //! - `terms`: formats, levels and references; `readable`: the text of a schema; `diff`: compares two texts
 //! - `list`: subjects; `describe`: one subject and its versions
 //! - `change`: what changes have in common; `register`, `compatibility`, `delete`
+//! - `stored`: the records in a registry's topic
 
 mod change;
 mod compatibility;
@@ -13,6 +14,7 @@ mod diff;
 mod list;
 mod readable;
 mod register;
+pub(crate) mod stored;
 mod terms;
 
 pub use change::{SchemaChange, perform};

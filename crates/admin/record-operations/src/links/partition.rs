@@ -40,6 +40,8 @@ pub struct Task {
     pub begins_late: bool,
     /// Nothing but the link has written to the copy.
     pub is_linked: bool,
+    /// Neither side has ever had a record, so the source need not be asked.
+    pub is_unused: bool,
 }
 
 #[derive(Debug, Default)]
@@ -93,7 +95,7 @@ impl Comparison<'_> {
             keys: Keys::default(),
             result,
         };
-        let mut has_begun = false;
+        let mut has_begun = it.task.is_unused;
         let mut failures = 0;
         while it.result.difference.is_none() && (!has_begun || it.result.position < it.result.until) {
             if deadline.is_some_and(|deadline| Instant::now() > deadline) {
@@ -117,20 +119,38 @@ impl Comparison<'_> {
         it.finish()
     }
 
+    /// Reads the first batches of both sides, with the bounds of the source. After a fault, it has changed nothing.
     async fn begin(&mut self) -> Result<()> {
-        let source = self.read_source(0).await?;
+        let position = self.result.position;
         let copy = self.task.copy;
+        let has_records = position < copy.end;
+        let (source, batches) =
+            tokio::join!(self.read_source(if has_records { READ_BYTES } else { 0 }), async {
+                if has_records { Some(self.read_copy().await) } else { None }
+            });
+        let source = source?;
         check_overlap(copy, source.log_start)?;
+        let until = copy.end.min(source.high_watermark);
+        let window = batches.transpose()?.map(|batches| Window::of(batches, position, "copy")).transpose()?;
+        self.source = Window::of_source(source.records.clone(), position, until)?;
+        self.copy = window.unwrap_or_default();
+        self.result.until = until;
+        self.skip_unshared(&source);
+        Ok(())
+    }
+
+    /// Counts the offsets before and after those that both sides have, and advances to the first of these.
+    fn skip_unshared(&mut self, source: &SourceBatches) {
+        let copy = self.task.copy;
         if self.task.from > copy.start.min(source.log_start) {
             self.keys.skip_to(self.task.from);
         }
-        self.result.until = copy.end.min(source.high_watermark);
         self.result.lag = (source.high_watermark - copy.end).max(0);
         if self.task.from == copy.start {
             self.result.before = (copy.start.min(source.high_watermark) - source.log_start).max(0);
+            self.skip_to(self.copy.first_offset().filter(|_| self.task.begins_late).unwrap_or(0));
         }
         self.skip_to(source.log_start);
-        Ok(())
     }
 
     /// Judges the keys whose last records only one side has.
@@ -192,16 +212,10 @@ impl Comparison<'_> {
         );
         if let Some(source) = source.transpose()? {
             self.skip_to(source.log_start);
-            self.source = match source.records.is_empty() {
-                true => Window { batches: Bytes::new(), until: self.result.until },
-                false => Window::of(source.records, position, "source")?,
-            };
+            self.source = Window::of_source(source.records, position, self.result.until)?;
         }
         if let Some(batches) = copy.transpose()? {
             self.copy = Window::of(batches, position, "copy")?;
-            if self.task.begins_late && position == self.task.copy.start {
-                self.skip_to(self.copy.first_offset().unwrap_or(position));
-            }
         }
         self.compare_windows();
         Ok(())
@@ -285,6 +299,15 @@ impl Window {
             )
         };
         if until > position { Ok(Window { batches, until }) } else { Err(none()) }
+    }
+
+    /// A source sends no batches only if it has none up to `end`.
+    fn of_source(batches: Bytes, position: i64, end: i64) -> Result<Window> {
+        if batches.is_empty() {
+            Ok(Window { batches, until: end })
+        } else {
+            Window::of(batches, position, "source")
+        }
     }
 
     fn first_offset(&self) -> Option<i64> {

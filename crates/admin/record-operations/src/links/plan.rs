@@ -8,11 +8,12 @@ use klamm_client_core::{Cluster, TopicPartition};
 use klamm_link::definition::id_of;
 use klamm_link::topic::{ENDED, TopicLink};
 use klamm_operations::brokers::layout::{Layout, TopicLayout};
-use klamm_operations::brokers::{offsets, permission};
-use klamm_operations::configs::{self, ConfigKind};
+use klamm_operations::brokers::offsets::{self, ByPartition, OffsetRange};
+use klamm_operations::brokers::permission;
+use klamm_operations::cluster::settings;
 use klamm_operations::links::observed::Observed;
-use klamm_operations::{Fault, Result};
-use klamm_wire::link::{LinkedPartitionStatus, LinkedTopicStatus};
+use klamm_operations::{Fault, FaultKind, Result};
+use klamm_wire::link::{LinkDefinition, LinkedPartitionStatus, LinkedTopicStatus};
 
 use super::compare::Rules;
 use super::partition::Task;
@@ -35,11 +36,17 @@ pub struct TopicPlan {
     pub tasks: BTreeMap<TopicPartition, Result<Task>>,
 }
 
-/// What all topics of a plan share.
+/// The values of one setting, by topic.
+type Values = BTreeMap<String, Result<Option<String>>>;
+
+/// What all topics of a plan share. Each part is read with one request for all of them.
 struct Planner<'a> {
     cluster: &'a Cluster,
     observed: &'a Observed,
     layout: Layout,
+    ranges: ByPartition<OffsetRange>,
+    policies: Values,
+    endings: Values,
     since_ms: Option<i64>,
 }
 
@@ -67,8 +74,8 @@ impl Plan {
             let fault = Fault::invalid(format!("link {} has no topic that can be compared", link.name));
             return Err(Fault { remedy: warnings.pop(), ..fault });
         }
-        let layout = Layout::of(cluster, topics.iter().map(|topic| &topic.name)).await?;
-        let planner = Planner { cluster, observed, layout, since_ms };
+        warnings.extend(observed.without_copy().filter(|_| names.is_empty()));
+        let planner = Planner::load(cluster, observed, &topics, since_ms).await?;
         let mut plans = Vec::new();
         for topic in topics {
             plans.push(planner.topic(topic).await?);
@@ -85,13 +92,48 @@ fn why_skipped(observed: &Observed, topic: &str) -> Option<&'static str> {
     observed.is_deleted_at_source(topic).then_some("the source has deleted it")
 }
 
-impl Planner<'_> {
+fn value_of(values: &Values, topic: &str) -> Result<Option<String>> {
+    let absent = || Err(Fault::new(FaultKind::Unavailable, "the response of the broker lacks them"));
+    values.get(topic).cloned().unwrap_or_else(absent).map_err(|fault| {
+        permission::refusal(
+            fault,
+            format!("cannot read the settings of topic {topic}"),
+            "DescribeConfigs on the topic",
+        )
+    })
+}
+
+/// Whether the leader of a copy, which asks the source all the time, reports that neither side has ever had a record.
+fn is_unused(status: &LinkedPartitionStatus) -> bool {
+    status.state == LinkedPartitionStatus::COPYING && status.end == 0 && status.source_end == 0
+}
+
+/// Whether the link may have left out the first records. It copies compacted topics in full.
+fn begins_late(link: &LinkDefinition, rules: Rules) -> bool {
+    link.since_ms >= 0 && !rules.compacts
+}
+
+impl<'a> Planner<'a> {
+    async fn load(
+        cluster: &'a Cluster,
+        observed: &'a Observed,
+        topics: &[&LinkedTopicStatus],
+        since_ms: Option<i64>,
+    ) -> Result<Planner<'a>> {
+        let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
+        let layout = Layout::of(cluster, &names).await?;
+        let ranges = offsets::ranges(cluster, &layout, &Vec::from_iter(layout.partition_ids())).await;
+        let policies = settings::of_topics(cluster, names.clone(), CLEANUP_POLICY).await?;
+        let endings = settings::of_topics(cluster, names, ENDED).await?;
+        Ok(Planner { cluster, observed, layout, ranges, policies, endings, since_ms })
+    }
+
     async fn topic(&self, topic: &LinkedTopicStatus) -> Result<TopicPlan> {
         let layout = self.layout.topic(&topic.name)?;
-        let settings = configs::describe(self.cluster, ConfigKind::Topic, &topic.name).await?;
-        let value = |name| Some(settings.get(name)?.value.as_ref()?.text.clone());
-        let compacts = value(CLEANUP_POLICY).is_some_and(|policy| policy.contains("compact"));
-        let ended = value(ENDED).and_then(|text| TopicLink::of(&[(ENDED.to_owned(), text)].into())?.ended);
+        let compacts =
+            value_of(&self.policies, &topic.name)?.is_some_and(|policy| policy.contains("compact"));
+        let ended = value_of(&self.endings, &topic.name)?;
+        let ended = ended.and_then(|text| TopicLink::of(&[(ENDED.to_owned(), text)].into())?.ended);
         let is_linked = topic.ended_ms < 0 && ended.is_none();
         let rules = Rules { tag: self.observed.link.tag, compacts };
         let reported = self.observed.partitions_of(topic).filter_map(|(_, status)| status);
@@ -104,22 +146,12 @@ impl Planner<'_> {
         })
     }
 
-    async fn tasks(
-        &self,
-        topic: &TopicLayout,
-        rules: Rules,
-        is_linked: bool,
-    ) -> BTreeMap<TopicPartition, Result<Task>> {
+    async fn tasks(&self, topic: &TopicLayout, rules: Rules, is_linked: bool) -> ByPartition<Task> {
         let ids = Vec::from_iter(topic.partitions.iter().map(|partition| topic.id_of(partition)));
-        let ranges = offsets::ranges(self.cluster, &self.layout, &ids).await;
-        let mut found = BTreeMap::new();
-        if let Some(since_ms) = self.since_ms {
-            let spec = OffsetSpec::Timestamp(since_ms);
-            let isolation = IsolationLevel::ReadUncommitted;
-            found =
-                offsets::find_within(self.cluster, &self.layout, &ids, spec, isolation, SEARCH_TIMEOUT).await;
-        }
-        let mut task = |id: &TopicPartition, copy: offsets::OffsetRange| {
+        let mut found = self.search(&ids).await;
+        let reported = self.observed.partitions.get(&*topic.name);
+        let mut task = |id: &TopicPartition| {
+            let copy = self.ranges[id].clone()?;
             let from =
                 found.remove(id).transpose()?.map_or(copy.start, |it| if it < 0 { copy.end } else { it });
             Ok(Task {
@@ -130,10 +162,45 @@ impl Planner<'_> {
                 rules,
                 copy,
                 from: from.clamp(copy.start, copy.end),
-                begins_late: self.observed.link.since_ms >= 0,
+                begins_late: begins_late(&self.observed.link, rules),
                 is_linked,
+                is_unused: copy.end == 0
+                    && reported.and_then(|all| all.get(&id.partition)).is_some_and(is_unused),
             })
         };
-        ranges.into_iter().map(|(id, copy)| (id.clone(), copy.and_then(|copy| task(&id, copy)))).collect()
+        ids.iter().map(|id| (id.clone(), task(id))).collect()
+    }
+
+    /// The first offsets of the time that the user asks for, if any.
+    async fn search(&self, ids: &[TopicPartition]) -> ByPartition<i64> {
+        let Some(since_ms) = self.since_ms else { return BTreeMap::new() };
+        let spec = OffsetSpec::Timestamp(since_ms);
+        let isolation = IsolationLevel::ReadUncommitted;
+        offsets::find_within(self.cluster, &self.layout, ids, spec, isolation, SEARCH_TIMEOUT).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_partition_that_is_known_to_be_empty_at_the_source_is_left_out() {
+        let unused = |state, end, source_end| {
+            is_unused(&LinkedPartitionStatus { state, end, source_end, ..Default::default() })
+        };
+        let copying = LinkedPartitionStatus::COPYING;
+        assert!(unused(copying, 0, 0));
+        assert!(!unused(copying, 0, -1) && !unused(copying, 0, 1) && !unused(copying, 1, 0));
+        assert!(
+            !unused(LinkedPartitionStatus::PAUSED, 0, 0) && !unused(LinkedPartitionStatus::WAITING, 0, 0)
+        );
+    }
+
+    #[test]
+    fn a_time_does_not_excuse_the_first_records_of_a_compacted_topic() {
+        let link = LinkDefinition { since_ms: 5, ..Default::default() };
+        assert!(begins_late(&link, Rules::default()));
+        assert!(!begins_late(&link, Rules { compacts: true, ..Rules::default() }));
     }
 }

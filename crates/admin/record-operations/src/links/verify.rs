@@ -179,12 +179,13 @@ impl VerifiedTopic {
     }
 
     /// A writable topic stores only the sum of the offsets at which its copy has ended. If the two sides are equal up to
-    /// offsets with that sum, what differs was written later. Returns a warning.
+    /// offsets with that sum, what differs was written later. A larger sum proves nothing: a partition whose
+    /// comparison began after the end of its copy could make up for a difference in another one. Returns a warning.
     fn limit_to_copy(&mut self, copied_end_sum: i64, equal_end_sum: i64) -> Option<String> {
         let name = &self.name;
         let first =
             self.differences.first().map(|it| format!("offset {} of {name}-{}", it.offset, it.partition));
-        let is_covered = copied_end_sum >= 0 && equal_end_sum >= copied_end_sum && self.failures.is_empty();
+        let is_covered = equal_end_sum == copied_end_sum && self.failures.is_empty();
         match first {
             Some(first) if is_covered => {
                 self.differences.clear();
@@ -200,6 +201,21 @@ impl VerifiedTopic {
                 Some(format!("The source or this cluster has a shorter log of {name} than was copied."))
             }
             None => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_exact_end_of_the_copy_explains_a_difference() {
+        for (equal_end_sum, is_equal) in [(199, false), (200, true), (1050, false)] {
+            let differences = vec![RecordDifference { partition: 0, offset: 50, cause: String::new() }];
+            let mut topic = VerifiedTopic { differences, ..Default::default() };
+            topic.limit_to_copy(200, equal_end_sum);
+            assert_eq!(topic.is_equal(), is_equal, "{equal_end_sum}");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use klamm_client_core::portable::make_portable;
-use klamm_operations::links::{ClientProperties, LinkOptions, LinkRemovals};
+use klamm_operations::links::{ClientProperties, LinkOptions, LinkRemovals, check_login};
 use klamm_operations::{Fault, Result};
 
 use crate::commands::reassignment::start::rate;
@@ -111,6 +111,7 @@ impl OptionFlags {
 /// The properties of a file, with the contents of the files that they name. Brokers read no files for a link.
 fn client_properties(path: &Path, registry: Option<&str>) -> Result<ClientProperties> {
     let mut given = client::read_file(path)?;
+    check_login(&given).map_err(|fault| fault.context(path.display()))?;
     // The address decides whether the registry's client needs a trust store.
     given.extend(registry.map(|url| (client::REGISTRY.to_owned(), url.to_owned())));
     let mut portable = make_portable(given).map_err(|fault| Fault::invalid(fault).context(path.display()))?;
