@@ -16,7 +16,7 @@ pub enum Quirk {
     Quota(usize),
     /// The records are in tiered storage. A fetch gets none unless it waits for this many milliseconds.
     RemoteRead(i32),
-    /// One in so many responses has some other bytes.
+    /// One in this number of responses has some other bytes.
     Garbled(u64),
 }
 
