@@ -119,7 +119,10 @@ impl<'a> Candidate<'a> {
                 entries.clone().rev().filter(|entry| self.has_attachments(content, entry.content()));
             let mut referring = similar.clone().filter(|_| content.references.is_empty());
             let mut similar = similar.filter(|entry| self.has_references(content, entry.content()));
-            let same_text = similar.clone().find(|entry| entry.content().text == content.text);
+            let having = |text: &str| similar.clone().find(|entry| entry.content().text == text);
+            // Apicurio stores a text as it was sent.
+            let as_sent = having(&self.original_text).filter(|_| !self.is_normalized);
+            let same_text = as_sent.or_else(|| having(&content.text));
             same_text
                 .or_else(|| similar.find(|entry| self.is_spelling_of(entry, search)))
                 .or_else(|| referring.find(|entry| self.writes_out(entry)))

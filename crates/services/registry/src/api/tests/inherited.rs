@@ -111,6 +111,8 @@ fn versions_that_differ_only_in_spelling_keep_their_own_ids() {
     for (first, second) in [
         (with_options("(r) = {in: [1, 2]}"), with_options("(r) = {in: 1, in: 2}")),
         (limited("1E+2"), limited("100.0")),
+        (body("AVRO", "{'type': 'int'}"), body("AVRO", "'int'")),
+        (message("optional int32 a = 1;"), message("optional  int32  a=1;")),
     ] {
         let mut registry = inheriting(&[&first, &second]);
         assert_eq!(registry.register("s", &first), 11);
