@@ -7,6 +7,7 @@ All but `mixed` share one node of Klamm, on which only the user `kafka` is a sup
 """
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -15,11 +16,12 @@ import time
 from collections.abc import Callable
 
 from jvm import tool
-from nodes import KAFKA, Cluster, Program
+from nodes import KAFKA, KLAMM, Cluster, Program, single_node
 from realm import MODULE, REALM, Realm
 from wait import PATIENCE, wait_for
 
 SERVICE = "kafka/localhost"
+TARGET_ID = "dGFyZ2V0X29mX2FfbGluaw"
 RULES = "RULE:[2:$1-$2](app-.*)s/app-(.*)/$1/U,RULE:[2:$1](kafka),RULE:[1:$1](alice|brief)"
 
 
@@ -48,10 +50,14 @@ class Site:
     def java_option(self) -> str:
         return f"-Djava.security.krb5.conf={self.realm.config}"
 
-    def options(self, cluster: Cluster, jaas: str, service: str = "kafka") -> list[str]:
+    def properties(self, jaas: str, service: str = "kafka") -> str:
+        """The path of a new file for a client."""
         with tempfile.NamedTemporaryFile("w", dir=self.realm.folder, delete=False) as file:
             file.write(f"security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name={service}\nsasl.jaas.config={jaas}\n")
-        return ["--bootstrap-server", address(cluster), "--command-config", file.name]
+        return file.name
+
+    def options(self, cluster: Cluster, jaas: str, service: str = "kafka") -> list[str]:
+        return ["--bootstrap-server", address(cluster), "--command-config", self.properties(jaas, service)]
 
     def klamm(self, name: str, *words: str, jaas: str = "", service: str = "kafka", cluster: Cluster | None = None) -> list[str]:
         options = self.options(cluster or self.shared, jaas or self.realm.jaas(SERVICE), service)
@@ -130,13 +136,41 @@ def refusals(site: Site) -> None:
 
 
 def mixed(site: Site) -> None:
-    """A node of Kafka and a node of Klamm vote and replicate over GSSAPI, in both directions."""
+    """A node of Kafka and a node of Klamm vote and replicate over GSSAPI, in both directions. A link copies from both."""
     with site.cluster("mixed", {2: KAFKA}, [1, 2], [1, 2]) as cluster:
         run(site.klamm("kafka-topics", "--create", "--topic", "both", "--replica-assignment", "1:2,2:1",
                        "--config", "min.insync.replicas=2", cluster=cluster))
         for partition in "01":
             run(site.kcat(SERVICE, "-P", "-t", "both", "-p", partition, "-X", "acks=all", cluster=cluster), f"{partition}\n")
         assert sorted(run(site.kcat(SERVICE, "-C", "-t", "both", "-e", "-q", cluster=cluster)).split()) == ["0", "1"]
+        link(site, cluster)
+
+
+def link(site: Site, source: Cluster) -> None:
+    """A link logs in with a keytab from its target's folder, and with no other. It continues after a restart."""
+    (home := site.realm.folder / "target").mkdir()
+    (keytabs := home / "keytabs").mkdir()
+    target = single_node(home, KLAMM, [f"klamm.links.keytab.dir={keytabs}"])
+    target.nodes[1].cluster_id = TARGET_ID
+    run(site.klamm("kafka-acls", "--add", "--allow-principal", "User:brief", "--operation", "Read",
+                   "--operation", "DescribeConfigs", "--topic", "both", cluster=source))
+    create = [os.environ["KLAMM_BIN"], "link", "create", "old", "-b", target.bootstrap, "--from", address(source),
+              "--from-config", site.properties(site.realm.jaas("brief")), "--topic", "both", "--yes"]
+    consume = ["kcat", "-b", target.bootstrap, "-C", "-t", "both", "-e", "-q"]
+
+    def has_copied(*values: str) -> bool:
+        return sorted(subprocess.run(consume, capture_output=True, text=True, timeout=PATIENCE).stdout.split()) == list(values)
+
+    with target:
+        fails(create, f"cannot read the keytab {keytabs / 'brief.keytab'}", "only from the folder klamm.links.keytab.dir")
+        shutil.copy(site.realm.keytab("brief"), keytabs)
+        run(create)
+        wait_for("the link has copied both partitions", lambda: has_copied("0", "1"))
+        assert target.nodes[1].stop() == 0
+        target.start()
+        for partition, value in enumerate("23"):
+            run(site.kcat(SERVICE, "-P", "-t", "both", "-p", str(partition), cluster=source), f"{value}\n")
+        wait_for("the link has continued", lambda: has_copied("0", "1", "2", "3"))
 
 
 SCENARIOS: dict[str, Callable[[Site], None]] = {scenario.__name__: scenario for scenario in (clients, renewal, refusals, mixed)}

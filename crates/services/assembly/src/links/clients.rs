@@ -14,7 +14,7 @@ use klamm_node::SourceFault;
 use klamm_process::java_options::check_mechanism;
 use tokio::sync::{Mutex, OnceCell};
 
-use super::faults::of_properties;
+use super::faults::{of_kerberos_properties, of_properties};
 use super::threads::Place;
 
 /// Minimum time for which an unused client is kept. Otherwise each attempt to reach a stopped source would request a token.
@@ -73,7 +73,9 @@ impl Client {
             if let Some((mechanism, token_url)) = client.mechanism() {
                 check_mechanism(mechanism, token_url).map_err(of_properties)?;
             }
-            Ok((client.security(keytabs).map_err(of_properties)?, client.connection_options().clone()))
+            let has_keytab = keytabs.is_some() && matches!(client.mechanism(), Some(("GSSAPI", _)));
+            let describe = if has_keytab { of_kerberos_properties } else { of_properties };
+            Ok((client.security(keytabs).map_err(describe)?, client.connection_options().clone()))
         };
         self.for_brokers.get_or_try_init(|| self.prepare(prepare)).await
     }

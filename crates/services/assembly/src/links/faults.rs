@@ -10,6 +10,13 @@ pub fn of_properties(fault: impl fmt::Display) -> SourceFault {
     SourceFault::Properties { cause: format!("the link's client properties cannot be used: {fault}") }
 }
 
+/// The fault names the path of a keytab, which is not the one in the user's file.
+pub fn of_kerberos_properties(fault: impl fmt::Display) -> SourceFault {
+    of_properties(format_args!(
+        "{fault}; a link reads its keytab only from the folder klamm.links.keytab.dir of each broker"
+    ))
+}
+
 pub fn no_thread(error: &io::Error) -> SourceFault {
     unreachable(format_args!("this broker cannot start a thread for the connection: {error}"))
 }
