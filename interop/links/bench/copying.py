@@ -44,7 +44,9 @@ class Load:
             return sum(copy.ends([copied_topic or topic]).values())
 
         wanted, before = copied() + self.records, [processor_seconds(it) for it in processes]
+        began = time.monotonic()
         assert self.start(topic).wait() == 0
+        report(f"The producer's rate for the topic {topic}", f"{self.records * RECORD_BYTES / 1e6 / (time.monotonic() - began):.1f} MB/s")
         wait_for("all records are copied", lambda: copied() >= wanted)
         return [(processor_seconds(it) - at) * 1e9 / (self.records * RECORD_BYTES) for it, at in zip(processes, before)]
 

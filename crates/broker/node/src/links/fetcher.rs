@@ -28,7 +28,7 @@ use crate::source::records::{self, Read};
 const SWEEP_INTERVAL_MS: i64 = 100;
 /// Minimum time between two fetches that are not full. No producer waits for a link, and fewer, larger responses cost both
 /// clusters much less processor time.
-const LINGER_MS: i64 = 10;
+const LINGER_MS: i64 = 25;
 /// The bounds of a response's size. The source sends the first batch also if it is larger.
 const RESPONSE_BYTES_MIN: usize = 16 << 10;
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
