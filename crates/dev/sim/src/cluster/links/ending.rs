@@ -10,7 +10,7 @@ use super::checks::{check_equal, check_one_history, check_own_writes, has_diverg
 use super::clients::operator::command;
 use super::clusters::Side;
 use super::journal::Pipeline;
-use super::logs::{self, Logs};
+use super::logs::{self, Log, Logs};
 use super::world::World;
 
 impl World {
@@ -121,6 +121,11 @@ impl World {
         self.run_for(500);
         self.end_clients(Side::Target);
         self.run(Side::Target, async |client| client.insist(async |it| it.observe_offsets().await).await);
+        // A commit is acknowledged before its markers are written.
+        self.poll_until("the target's own transactions end", |world| {
+            let logs = world.await_logs(Side::Target);
+            logs.values().flat_map(Log::open_transactions).all(|id| id >= 1 << 40)
+        });
         let after = self.await_logs(Side::Target);
         self.check();
         check_own_writes(&after, &self.journal());
