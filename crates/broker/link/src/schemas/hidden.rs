@@ -5,9 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::copy::SchemaCopy;
-use super::listing::Versions;
 use super::rest::{SourceRegistry, find, malformed, unusable};
-use super::version::{Place, Version, number};
+use super::version::{Place, Version, Versions, number};
 use crate::fault::Fault;
 
 /// Number of ids after the highest known one that a search tries.

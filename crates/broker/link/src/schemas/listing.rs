@@ -14,15 +14,13 @@ use klamm_base::percent::encode_segment;
 use super::copy::SchemaCopy;
 use super::hidden::{self, Hidden};
 use super::rest::{SourceRegistry, find, is_apicurio, malformed, pages, unusable};
-use super::version::{DEFAULT_CONTEXT, Place, Version, context_of, number};
+use super::version::{DEFAULT_CONTEXT, Place, Version, Versions, context_of, number};
 use crate::fault::Fault;
 
 const VERSIONS_PER_PAGE: usize = 1_000;
 /// The lengths at which Apicurio cuts off its lists without saying so.
 const APICURIO_SUBJECTS_MAX: usize = 1_000;
 const APICURIO_VERSIONS_MAX: usize = 500;
-
-pub type Versions = BTreeMap<Place, Version>;
 
 /// At least the latest version of each subject, and all that differ from the copy in their existence or deletion.
 pub async fn read(

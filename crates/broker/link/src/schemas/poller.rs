@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use klamm_base::percent::{encode, encode_segment};
 
 use super::copy::SchemaCopy;
-use super::listing::{self, Versions};
+use super::listing;
 use super::plan::Snapshot;
 use super::record::{Config, read_config};
 use super::rest::{self, SourceRegistry, find, is_apicurio, malformed};
-use super::version::{DEFAULT_CONTEXT, context_of, number, prefix_of};
+use super::version::{DEFAULT_CONTEXT, Versions, context_of, number, prefix_of};
 use crate::fault::Fault;
 
 /// Number of configs of known subjects that one listing reads again. Each needs a request.

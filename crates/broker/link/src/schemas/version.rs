@@ -1,5 +1,6 @@
 //! A version of a subject. Responses and records have the same fields.
 
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde_json::{Map, Value};
@@ -8,6 +9,8 @@ pub const DEFAULT_CONTEXT: &str = ".";
 /// The fields of a response that its record gets, in addition to `deleted`.
 const COPIED_FIELDS: [&str; 8] =
     ["subject", "version", "id", "schemaType", "references", "metadata", "ruleSet", "schema"];
+
+pub type Versions = BTreeMap<Place, Version>;
 
 /// A subject and the number of a version.
 pub type Place = (String, i32);
