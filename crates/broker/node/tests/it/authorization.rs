@@ -692,6 +692,28 @@ fn every_api_asks_for_the_rights_in_its_row() {
     }
 }
 
+#[test]
+fn each_question_about_links_needs_its_rights() {
+    use Operation::{Alter, ClusterAction, Describe, Read};
+    use ResourceType::{Cluster, Topic};
+    use link::LinkQuery;
+    let mut node = Guarded::new();
+    let cases = [
+        (LinkQuery::STATUS, false, (Describe, Cluster), CLUSTER),
+        (LinkQuery::STATUS, false, (Alter, Cluster), 0),
+        (LinkQuery::STATUS, true, (Alter, Cluster), CLUSTER),
+        (LinkQuery::SURVEY, false, (Alter, Cluster), CLUSTER),
+        (LinkQuery::READ, false, (Alter, Cluster), CLUSTER),
+        (LinkQuery::READ, false, (Read, Topic), TOPIC),
+        (LinkQuery::PROGRESS, false, (ClusterAction, Cluster), CLUSTER),
+    ];
+    for (action, is_promoting, denied, error) in cases {
+        let klamm_link = LinkQuery { action, is_promoting, ..Default::default() };
+        let request = DescribeProducersRequest { klamm_link, topics: Vec::new() };
+        assert_eq!(node.ask(0, &request, &[denied]).klamm_link.error_code, error, "{action} {denied:?}");
+    }
+}
+
 /// A response without rights can be encoded in every version.
 #[test]
 fn every_version_can_be_refused() {

@@ -26,7 +26,7 @@ pub struct LinkQuery {
 impl LinkQuery {
     /// The request is an ordinary one.
     pub const NONE: i8 = 0;
-    /// What this broker knows about links. It needs Describe on the cluster.
+    /// What this broker knows about links. It needs Describe on the cluster, and Alter with `is_promoting`.
     pub const STATUS: i8 = 1;
     /// The broker logs in to a source, and reports what a link would copy. It needs Alter on the cluster.
     pub const SURVEY: i8 = 2;

@@ -121,6 +121,22 @@ fn an_ended_topic_keeps_the_rights_that_the_source_takes_away() {
 }
 
 #[test]
+fn a_right_is_not_copied_if_it_implies_an_operation_whose_denial_cannot_be() {
+    const DESCRIBE: i8 = 8;
+    const WRITE: i8 = 4;
+    // The right to read includes Describe, but not Write.
+    for (denied, expected) in [(DESCRIBE, 0), (WRITE, 1)] {
+        let mut cluster = secured();
+        assert_eq!(cluster.change(LinkCommand::LINK_TOPICS, copy("t", 1, &[])), None);
+        assert_eq!(cluster.change(LinkCommand::PROMOTE, cluster.named("t")), None);
+        let mut command = set(&[("User:a", DENY), ("User:*", ALLOW)]);
+        command.acls[0].operation = denied;
+        cluster.accept(&command);
+        assert_eq!(principals(&cluster).len(), expected, "operation {denied}");
+    }
+}
+
+#[test]
 fn the_copied_acls_stay_when_the_link_stops_copying_them() {
     let mut cluster = secured();
     cluster.accept(&set(&[("User:a", ALLOW)]));

@@ -40,10 +40,12 @@ async fn decide(
     match query.action {
         LinkQuery::STATUS => {
             check(Operation::Describe, Resource::Cluster)?;
-            if let Some(link) = replicas.links.get(&query.link.name).filter(|_| query.is_promoting) {
+            if query.is_promoting {
                 // It makes the link ask the source more often.
                 check(Operation::Alter, Resource::Cluster)?;
-                *link.promoting_until.lock() = context.now.mono.plus_ms(PROMOTING_MS);
+                if let Some(link) = replicas.links.get(&query.link.name) {
+                    *link.promoting_until.lock() = context.now.mono.plus_ms(PROMOTING_MS);
+                }
             }
             answer.links = status::of_links(replicas, &query.link.name);
         }
