@@ -1,5 +1,7 @@
 """Applications that run in threads of the suite."""
+import sys
 import threading
+import traceback
 from typing import Self
 
 from wait import PATIENCE
@@ -38,7 +40,12 @@ class Worker:
     def stop(self) -> None:
         self.stopping.set()
         self.thread.join(PATIENCE)
-        assert self.check() and not self.thread.is_alive(), f"{type(self).__name__} does not stop"
+        self.check()
+        assert not self.thread.is_alive(), f"{type(self).__name__} does not stop:\n{self.stack()}"
+
+    def stack(self) -> str:
+        """The calls that the thread is in."""
+        return "".join(traceback.format_stack(sys._current_frames()[self.thread.ident or 0]))
 
     def abandon(self) -> None:
         """For a worker whose cluster is lost: it may fail, and the test does not wait for it."""
