@@ -1,5 +1,7 @@
 """A producer of numbers, and a processor that writes a result for each of them in transactions."""
+import concurrent.futures
 import random
+import threading
 import time
 from collections.abc import Callable
 
@@ -16,6 +18,20 @@ CALL = 5
 SILENCE = 10
 # Share of the transactions that are aborted on purpose.
 ABORTED = 0.2
+
+
+def within(seconds: float, call: Callable[[], object]) -> None:
+    """Raises TimeoutError if the call has not returned in time, and leaves it running."""
+    ended = concurrent.futures.Future[object]()
+
+    def run() -> None:
+        try:
+            ended.set_result(call())
+        except Exception as fault:
+            ended.set_exception(fault)
+
+    threading.Thread(target=run, daemon=True).start()
+    ended.result(seconds)
 
 
 class Names:
@@ -84,8 +100,8 @@ class Processor(Worker):
                 self.active_at = time.monotonic()
             elif time.monotonic() > self.active_at + SILENCE:
                 self.close()
-        except KafkaException as fault:
-            print(f"  the processor connects again: {fault.args[0].str()}", flush=True)
+        except (KafkaException, TimeoutError) as fault:
+            print(f"  the processor connects again: {fault!r}", flush=True)
             self.close()
 
     def process(self, messages: list[Message]) -> None:
@@ -104,7 +120,9 @@ class Processor(Worker):
             self.producer.produce(self.names.results, result, partition=self.chance.randrange(PARTITIONS))
         ends = {message.partition(): message.offset() + 1 for message in messages}
         offsets = [TopicPartition(self.names.inputs, index, end) for index, end in ends.items()]
-        self.retried(lambda: self.producer.send_offsets_to_transaction(offsets, self.consumer.consumer_group_metadata(), CALL))
+        group = self.consumer.consumer_group_metadata()
+        # This call ignores its timeout if the group's coordinator has left the metadata (librdkafka issues 5456 and 5511).
+        self.retried(lambda: within(2 * CALL, lambda: self.producer.send_offsets_to_transaction(offsets, group, CALL)))
         self.producer.flush(CALL)
         return written
 
