@@ -302,7 +302,7 @@ fn outcome_of(world: &mut World) -> Outcome {
 #[test]
 fn a_link_keeps_its_promises_while_both_clusters_fail() {
     let mut totals = BTreeMap::<&str, u64>::new();
-    for seed in seeds_from("KLAMM_LINK_SEEDS", 11..13) {
+    for seed in seeds_from("KLAMM_LINK_SEEDS", 61..63) {
         let outcome = run(seed);
         if seed % 50 == 11 {
             assert_eq!(run(seed), outcome, "seed {seed} does not repeat itself");
