@@ -14,7 +14,7 @@ use klamm_base::percent::encode_segment;
 use super::copy::SchemaCopy;
 use super::hidden::{self, Hidden};
 use super::rest::{SourceRegistry, find, is_apicurio, malformed, pages, unusable};
-use super::version::{DEFAULT_CONTEXT, Place, Version, Versions, context_of, number};
+use super::version::{DEFAULT_CONTEXT, Version, Versions, context_of, number};
 use crate::fault::Fault;
 
 const VERSIONS_PER_PAGE: usize = 1_000;
