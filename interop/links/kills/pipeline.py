@@ -30,6 +30,7 @@ def within(seconds: float, call: Callable[[], object]) -> None:
         except Exception as fault:
             ended.set_exception(fault)
 
+    # Python waits for the threads of a ThreadPoolExecutor at its exit, so a hanging call would hang the suite.
     threading.Thread(target=run, daemon=True).start()
     ended.result(seconds)
 
