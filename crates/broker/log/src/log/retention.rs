@@ -108,8 +108,8 @@ impl Log {
         self.log_queue.home().pending_deletions.load(Ordering::Acquire) > 0
     }
 
-    /// Closes the active segment if it ends at `end`, so that it can be copied to remote storage. Submit the op to the
-    /// writer before the lock is released.
+    /// Closes the active segment if it ends at `end`, so that it can be compacted or copied to remote storage. Submit the op
+    /// to the writer before the lock is released.
     pub fn roll(&mut self, end: i64, now_ms: i64) -> Option<WriteOp> {
         let is_due =
             self.active.size > 0 && self.ends.assigned.offset == end && self.ends.written.offset == end;

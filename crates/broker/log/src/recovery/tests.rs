@@ -263,6 +263,20 @@ fn a_gap_that_compaction_explains_is_kept() {
 
 #[test]
 fn a_power_cut_leaves_no_hole_in_a_compacted_log() {
+    check_power_cuts_while_rolling(|_| ());
+}
+
+#[test]
+fn a_power_cut_leaves_no_hole_where_the_cleaner_has_closed_a_segment() {
+    check_power_cuts_while_rolling(|subject| {
+        let end = subject.log.ends().written.offset;
+        if end % 3 == 0 {
+            subject.writer.submit(subject.log.roll(end, crate::testing::NOW_MS).unwrap(), ());
+        }
+    });
+}
+
+fn check_power_cuts_while_rolling(after_append: fn(&mut Subject)) {
     let mut subject = Subject::with(LogConfig { compact: true, segment_bytes: 600, ..LogConfig::default() });
     let values: Vec<String> = (0..14).map(|n| format!("v{n}")).collect();
     subject.log.log_queue().sync_names().unwrap();
@@ -271,6 +285,7 @@ fn a_power_cut_leaves_no_hole_in_a_compacted_log() {
         subject.submit(value, None, false);
         // No roll is finished, so all segments stay unsynced.
         subject.writer.turn().iter().for_each(|done| subject.log.advance(&done.progress));
+        after_append(&mut subject);
     }
     subject.work().unwrap();
     let has_marks =

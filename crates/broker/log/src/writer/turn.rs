@@ -181,8 +181,11 @@ pub(super) fn give_up(log_queue: &LogQueue, fault: LogFault) -> Option<LogFault>
 
 /// The mark that must be written before the first batch of a new segment.
 fn take_end_mark(op: &mut WriteOp) -> Option<i64> {
-    let OpKind::Append(append) = &mut op.kind else { return None };
-    append.rolled.as_mut()?.end_mark.take()
+    match &mut op.kind {
+        OpKind::Append(append) => append.rolled.as_mut()?.end_mark.take(),
+        OpKind::Roll(roll) => roll.end_mark.take(),
+        OpKind::Sync { .. } => None,
+    }
 }
 
 /// How many ops from the first one on are one gathered write.
