@@ -136,6 +136,11 @@ pub fn epoch_placeholder(header: &BatchHeader) -> Bytes {
     })
 }
 
+/// Whether this is an [`epoch_placeholder`], or a batch of the same form that only moves the end of a log.
+pub fn is_epoch_placeholder(header: &BatchHeader) -> bool {
+    header.magic == 2 && header.record_count == 0 && !header.has_producer_id() && header.max_timestamp < 0
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -322,6 +322,7 @@ impl Loading {
             self.first_timestamp = Some((segment.base_offset(), head.max_timestamp));
         }
         state.append(&head, self.open.config.index_interval_bytes);
+        segment.note_placeholder(&head);
         note_epoch(&mut self.epochs, head.leader_epoch, head.base_offset);
         if let AnyBatch::V2(view) = batch
             && let Some(aborted) = self.take_producer(view)

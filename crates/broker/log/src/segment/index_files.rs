@@ -38,6 +38,7 @@ impl Segment {
     /// Notes a batch that goes to the end of the segment. The state is there already: a segment that is appended to was
     /// made or loaded before.
     pub fn index_append(&self, batch: &BatchHead) -> EntryCounts {
+        self.note_placeholder(batch);
         let mut index = self.index.lock();
         let state = index.as_mut().expect("the active segment's indexes are loaded when its log is opened");
         state.append(batch, self.interval_bytes);

@@ -4,6 +4,7 @@
 //! * [`index`] – offset and time index, in memory and in files.
 //! * [`search`] – searching index files.
 //! * [`naming`] – file names and renames.
+//! * [`placeholders`] – where the empty batches are that only replicas get.
 //! * [`transactions`] – the transaction index.
 //! * [`verify`] – checks batches from before the last start when they are read.
 //!
@@ -13,6 +14,7 @@
 pub mod index;
 mod index_files;
 mod naming;
+mod placeholders;
 pub mod scan;
 mod search;
 pub mod transactions;
@@ -25,6 +27,7 @@ use std::sync::{Arc, OnceLock};
 use klamm_base::owned::Mutex;
 
 use self::index::IndexState;
+use self::placeholders::Placeholders;
 use self::scan::{BatchHead, HeaderScan, ScanFault};
 use self::transactions::Transactions;
 use self::verify::Verified;
@@ -61,6 +64,7 @@ pub struct Segment {
     last_looked_up: AtomicU32,
     transactions: Mutex<Transactions>,
     verified: Verified,
+    placeholders: Placeholders,
     _counted: Counted,
 }
 
@@ -107,6 +111,7 @@ impl Segment {
             last_looked_up: AtomicU32::new(0),
             transactions: Mutex::new(transactions),
             verified: Verified::new(size),
+            placeholders: Placeholders::default(),
         }
     }
 

@@ -28,10 +28,14 @@ pub struct BatchHead {
 }
 
 impl BatchHead {
-    /// Whether compaction has left only this batch's [offsets and epoch](klamm_records::compact::epoch_placeholder).
+    /// Whether the batch has no records.
+    pub fn is_empty(&self) -> bool {
+        self.magic == 2 && self.size as usize == BatchHeader::SIZE
+    }
+
+    /// Whether the batch has only [offsets and an epoch](klamm_records::compact::epoch_placeholder).
     pub fn is_epoch_placeholder(&self) -> bool {
-        let is_empty = self.magic == 2 && self.size as usize == klamm_records::BatchHeader::SIZE;
-        is_empty && self.producer_id == klamm_records::NO_PRODUCER_ID && self.max_timestamp < 0
+        self.is_empty() && self.producer_id == klamm_records::NO_PRODUCER_ID && self.max_timestamp < 0
     }
 
     pub fn end(&self) -> u32 {

@@ -118,6 +118,7 @@ impl Segment {
             }
             bad = self.check_batch(head, below).err();
             if bad.is_none() {
+                self.note_placeholder(head);
                 good = head.end();
                 last = Some(*head);
             }

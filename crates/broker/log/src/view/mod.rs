@@ -2,13 +2,16 @@
 //! disturb it.
 //!
 //! * [`read`] – file slices from an offset on.
+//! * [`empty_batches`] – which batches without records a consumer gets; [`spliced`] leaves out the others.
 //! * [`timestamp`] – offsets by time.
 //! * [`retention`] – which segments may be deleted.
 //! * [`scrub`] – a check of all batches.
 
+mod empty_batches;
 pub mod read;
 pub mod retention;
 pub mod scrub;
+mod spliced;
 #[cfg(test)]
 mod tests;
 pub mod timestamp;

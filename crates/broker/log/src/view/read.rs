@@ -62,8 +62,16 @@ pub struct LogRead {
     pub start: LogOffset,
     /// `None` when nothing lies between `start` and the upper bound.
     pub slice: Option<FileSlice>,
+    /// The size of the slice with the placeholders that it leaves out.
+    spanned_bytes: u32,
     /// The first batch is larger than `max_bytes` and was not returned.
     pub first_batch_incomplete: bool,
+}
+
+impl LogRead {
+    fn nothing_at(start: LogOffset) -> LogRead {
+        LogRead { start, slice: None, spanned_bytes: 0, first_batch_incomplete: false }
+    }
 }
 
 /// An aborted transaction that a reader must skip (Kafka: `AbortedTxn`).
@@ -71,6 +79,21 @@ pub struct LogRead {
 pub struct AbortedTransaction {
     pub producer_id: i64,
     pub first_offset: i64,
+}
+
+/// For whom batches are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    /// Another copy of the log, or the node itself. It gets all batches.
+    Copy,
+    Consumer,
+}
+
+/// A batch, and the index of its segment in a view.
+#[derive(Clone, Copy)]
+pub(super) struct FoundBatch {
+    pub index: usize,
+    pub head: BatchHead,
 }
 
 impl LogView {
@@ -84,7 +107,18 @@ impl LogView {
         upper: LogOffset,
         min_one_batch: bool,
     ) -> Result<LogRead, ReadError> {
-        self.explained(self.read_batches(offset, max_bytes, upper, min_one_batch))
+        self.explained(self.read_batches(offset, max_bytes, upper, min_one_batch, Reader::Copy))
+    }
+
+    /// Like [`LogView::read`], without the [empty batches](super::empty_batches) that a consumer must not get.
+    pub fn read_for_consumer(
+        &self,
+        offset: i64,
+        max_bytes: u32,
+        upper: LogOffset,
+        min_one_batch: bool,
+    ) -> Result<LogRead, ReadError> {
+        self.explained(self.read_batches(offset, max_bytes, upper, min_one_batch, Reader::Consumer))
     }
 
     fn read_batches(
@@ -93,6 +127,7 @@ impl LogView {
         max_bytes: u32,
         upper: LogOffset,
         min_one_batch: bool,
+        reader: Reader,
     ) -> Result<LogRead, ReadError> {
         let log_end = self.written.offset;
         if offset < self.log_start || offset > log_end {
@@ -101,37 +136,54 @@ impl LogView {
         let upper = self.clamp(upper)?;
         if offset >= upper.offset {
             let start = if offset == upper.offset { upper } else { self.place_of(offset)? };
-            return Ok(LogRead { start, slice: None, first_batch_incomplete: false });
+            return Ok(LogRead::nothing_at(start));
         }
+        let Some(mut first) = self.first_batch(offset, upper)? else {
+            // Compaction may have left nothing between the offset and the bound.
+            return Ok(LogRead::nothing_at(upper));
+        };
+        if reader == Reader::Consumer && first.head.is_empty() {
+            first = self.first_for_consumer(first, max_bytes, upper)?;
+        }
+        let FoundBatch { index, head } = first;
+        let segment = &self.segments[index];
+        let limit = self.limit(segment, upper);
+        let start = LogOffset {
+            offset: head.base_offset,
+            segment_base_offset: segment.base_offset(),
+            position: head.position,
+        };
+        let too_large = head.size > max_bytes;
+        if too_large && !min_one_batch {
+            return Ok(LogRead { first_batch_incomplete: true, ..LogRead::nothing_at(start) });
+        }
+        let len = max_bytes.max(head.size).min(limit - head.position);
+        let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
+        assert_within(offset, &head, start, len, upper);
+        let mut slice = slice(segment, head.position, len)?;
+        // The newest bytes are cached if older ones are, such as the header that was just read.
+        if no_wait::is_active() && (head.position + len < limit || limit != upper.position) {
+            slice.touch_last_byte();
+        }
+        if reader == Reader::Consumer {
+            slice = slice.without(segment.placeholders_within(head.end()..head.position + len));
+        }
+        Ok(LogRead { start, slice: Some(slice), spanned_bytes: len, first_batch_incomplete: false })
+    }
+
+    /// The first batch below `upper` whose last offset is not below `offset`.
+    pub(super) fn first_batch(&self, offset: i64, upper: LogOffset) -> Result<Option<FoundBatch>, ReadError> {
         let first = self.segment_index(offset).ok_or(ReadError::Outdated)?;
         for (index, segment) in self.segments.iter().enumerate().skip(first) {
-            let limit = self.limit(segment, upper);
-            let Some(head) = segment.find(offset, limit)? else { continue };
-            let start = LogOffset {
-                offset: head.base_offset,
-                segment_base_offset: segment.base_offset(),
-                position: head.position,
-            };
-            let too_large = head.size > max_bytes;
-            if too_large && !min_one_batch {
-                return Ok(LogRead { start, slice: None, first_batch_incomplete: true });
+            if let Some(head) = segment.find(offset, self.limit(segment, upper))? {
+                return Ok(Some(FoundBatch { index, head }));
             }
-            let len = max_bytes.max(head.size).min(limit - head.position);
-            let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
-            assert_within(offset, &head, start, len, upper);
-            let slice = slice(segment, head.position, len)?;
-            // The newest bytes are cached if older ones are, such as the header that was just read.
-            if no_wait::is_active() && (head.position + len < limit || limit != upper.position) {
-                slice.touch_last_byte();
-            }
-            return Ok(LogRead { start, slice: Some(slice), first_batch_incomplete: false });
         }
-        // Compaction may have left nothing between the offset and the bound.
-        Ok(LogRead { start: upper, slice: None, first_batch_incomplete: false })
+        Ok(None)
     }
 
     /// Like [`LogView::read`], for a reader that knows its position, such as from the upper bound of an earlier read, so
-    /// nothing has to be looked up. `None` if the bytes are not all in one segment, or were never checked.
+    /// nothing has to be looked up. `None` if the bytes are not all in one segment, were never checked, or have a placeholder.
     pub fn read_from(&self, start: LogOffset, max_bytes: u32, upper: LogOffset) -> Option<LogRead> {
         let upper = if upper.offset > self.written.offset { self.written } else { upper };
         let len = upper.bytes_since(&start)?;
@@ -142,9 +194,10 @@ impl LogView {
             self.segments.binary_search_by_key(&start.segment_base_offset, |segment| segment.base_offset());
         let segment = &self.segments[index.ok()?];
         let len = max_bytes.min(len as u32);
-        let slice =
-            segment.is_verified(start.position, len).then(|| slice(segment, start.position, len))?.ok()?;
-        Some(LogRead { start, slice: Some(slice), first_batch_incomplete: false })
+        let is_plain = segment.is_verified(start.position, len)
+            && segment.placeholders_within(start.position..start.position + len).is_empty();
+        let slice = is_plain.then(|| slice(segment, start.position, len))?.ok()?;
+        Some(LogRead { start, slice: Some(slice), spanned_bytes: len, first_batch_incomplete: false })
     }
 
     /// Looks up the place of an offset, for a high watermark known by offset only. Inside a batch it is the batch's.
@@ -160,17 +213,13 @@ impl LogView {
         if offset < self.log_start || offset > log_end {
             return Err(ReadError::OutOfRange { offset, log_start: self.log_start, log_end });
         }
-        let first = self.segment_index(offset).ok_or(ReadError::Outdated)?;
-        for segment in &self.segments[first..] {
-            if let Some(head) = segment.find(offset, self.limit(segment, self.written))? {
-                return Ok(LogOffset {
-                    offset,
-                    segment_base_offset: segment.base_offset(),
-                    position: head.position,
-                });
+        Ok(self.first_batch(offset, self.written)?.map_or(self.written, |FoundBatch { index, head }| {
+            LogOffset {
+                offset,
+                segment_base_offset: self.segments[index].base_offset(),
+                position: head.position,
             }
-        }
-        Ok(self.written)
+        }))
     }
 
     /// Aborted transactions that overlap what `read` has returned, by first offset (Kafka:
@@ -188,7 +237,7 @@ impl LogView {
         self.collect_aborted(from, upper, &mut found)?;
         if let Some(slice) = read.slice.as_ref().filter(|_| !found.is_empty()) {
             let segment = &self.segments[first];
-            let end = slice.position as u32 + slice.len;
+            let end = slice.position as u32 + read.spanned_bytes;
             let behind = segment.offset_behind(end, self.limit(segment, self.written));
             let behind = self.explained(behind.map_err(ReadError::Fault))?.unwrap_or(i64::MAX);
             found.retain(|transaction: &AbortedTransaction| transaction.first_offset < behind);

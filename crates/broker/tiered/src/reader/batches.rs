@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_log::format::offset_index::{self, OffsetEntry};
+use klamm_records::compact::is_epoch_placeholder;
 use klamm_records::{AnyBatch, BatchHeader, BatchPrefix};
 
 use super::{BATCHES_QUARTERS, ReadFault, Reader, Share};
@@ -28,7 +29,7 @@ pub struct ReadLimits {
     pub min_one_batch: bool,
 }
 
-/// Consecutive batches of one segment.
+/// Consecutive batches of one segment, without the placeholders between them.
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
     /// Each piece consists of whole batches.
@@ -52,6 +53,8 @@ struct Walk<'a> {
     position: u32,
     /// The offset after the batch before `position`, if the walk knows it.
     previous_end: Option<i64>,
+    /// The end of what the reader may read, which may be in a later segment.
+    readable_end: i64,
     share: &'a mut Share,
     /// Set if this walk is the first to use a part.
     read_ahead: Option<ReadAhead>,
@@ -103,8 +106,7 @@ impl Reader<'_> {
                 self.history.extent_at(self.segments, offset).ok_or(ReadFault::NoSegment { offset })?;
             let start = extent.offsets.start;
             assert!(start == offset, "invariant 71: a remote read at {offset} continues at {start}");
-            let upper = limits.upper.min(extent.offsets.end);
-            match self.batches_of(&extent, ReadLimits { upper, ..limits }, share)? {
+            match self.batches_of(&extent, limits, share)? {
                 Some(batches) => return Ok(batches),
                 None => offset = extent.offsets.end,
             }
@@ -121,6 +123,8 @@ impl Reader<'_> {
     ) -> Result<Option<Batches>, ReadFault> {
         let segment = extent.segment;
         let offset = extent.offsets.start;
+        let readable_end = limits.upper;
+        let limits = ReadLimits { upper: readable_end.min(extent.offsets.end), ..limits };
         let (manifest, window) = self.manifest(segment, share)?;
         let position = self.position_near(segment, offset, share)?;
         let first_block = position / manifest.block_bytes();
@@ -134,7 +138,8 @@ impl Reader<'_> {
             Some(window) => Some(ReadAhead { first_block, window }),
         };
         let buffer = Buffer::default();
-        let mut walk = Walk { segment, manifest, buffer, position, previous_end, share, read_ahead };
+        let mut walk =
+            Walk { segment, manifest, buffer, position, previous_end, readable_end, share, read_ahead };
         let mut found = Collected::default();
         // A fault counts only if no batch precedes it. Otherwise the next read meets it again.
         let stopped_at = self.collect(&mut walk, offset, limits, &mut found);
@@ -197,7 +202,9 @@ impl Reader<'_> {
             let header = self.check_batch(walk, prefix, offset)?;
             let size = header.size_in_bytes() as u32;
             let end = header.next_offset();
-            if end > offset {
+            // As in local segments, a consumer gets a placeholder only as the last batch: some cannot advance over it.
+            let is_hidden = is_epoch_placeholder(&header) && end < walk.readable_end;
+            if end > offset && !is_hidden {
                 let fits = size <= limits.max_bytes || limits.min_one_batch;
                 if !fits || end > limits.upper {
                     return Ok(header.base_offset);
@@ -357,7 +364,9 @@ impl Collected {
         self.batches.has_transactions |= header.attributes.is_transactional();
         self.bytes += range.end - range.start;
         match self.runs.last_mut() {
-            Some(run) if range.end <= run.buffer.end() => run.positions.end = range.end,
+            Some(run) if range.start == run.positions.end && range.end <= run.buffer.end() => {
+                run.positions.end = range.end
+            }
             _ => self.runs.push(Run { buffer: walk.buffer.clone(), positions: range }),
         }
     }

@@ -140,6 +140,27 @@ fn compare_random_log(
 }
 
 #[test]
+fn placeholders_are_left_out_unless_the_log_ends_with_one() {
+    let mut all = equal_batches(12, 100);
+    let is_placeholder = |index: usize| [0, 1, 2, 3, 4, 6, 11].contains(&index);
+    for (_, batch) in all.iter_mut().enumerate().filter(|(index, _)| is_placeholder(*index)) {
+        *batch = klamm_records::compact::epoch_placeholder(&header(batch));
+    }
+    let log = replica(&all, 450, 200);
+    let upper = log.ends().written.offset;
+    let mut broker = Broker::with(plain(), &log, &exports(&log));
+    let mut read = Vec::new();
+    let mut offset = 0;
+    while offset < upper {
+        let found = broker.read(|reader| reader.batches(offset, ReadLimits { upper, ..ALL })).unwrap();
+        assert!(!found.pieces.is_empty(), "no batch at offset {offset}");
+        read.extend(found.pieces.iter().flat_map(split));
+        offset = found.offsets.end;
+    }
+    assert_eq!(read, [5, 7, 8, 9, 10, 11].map(|index| all[index].clone()));
+}
+
+#[test]
 fn small_batches_aborts_and_timestamps_equal_the_local_ones_randomized() {
     for seed in klamm_testing::random::seeds(0..40) {
         let layout = [plain(), files(), compressed(1000), compressed(1 << 30)][seed as usize % 4].clone();

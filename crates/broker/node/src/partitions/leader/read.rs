@@ -421,7 +421,12 @@ fn read_view(read: &Read, look: Look, place: Option<LogOffsetMetadata>) -> Resul
     }
     let got = match place.and_then(|place| read_on(read, &look, place)) {
         Some(got) => got,
-        None => look.view.read(read.fetch_offset, read.max_bytes, look.upper, read.min_one_batch)?,
+        None if read.bound == ReadBound::LogEnd => {
+            look.view.read(read.fetch_offset, read.max_bytes, look.upper, read.min_one_batch)?
+        }
+        None => {
+            look.view.read_for_consumer(read.fetch_offset, read.max_bytes, look.upper, read.min_one_batch)?
+        }
     };
     found.start = metadata(got.start);
     if read.bound == ReadBound::LastStableOffset {
