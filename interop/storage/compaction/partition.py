@@ -21,10 +21,6 @@ class Batch(Header):
     # Offset, timestamp, key, value and headers of each record.
     records: list[tuple]
 
-    def is_placeholder(self) -> bool:
-        """Whether Klamm has kept this batch, without records, only because it begins a leader epoch. Kafka removes it."""
-        return self.count == 0 and self.max_timestamp == -1 and self.producer == (-1, -1, -1)
-
 
 @dataclasses.dataclass
 class Segment:
@@ -36,13 +32,11 @@ class Segment:
 
 
 def read(folder: pathlib.Path) -> list[Segment]:
-    """The segments of a partition, in order, after a clean stop. Placeholders are left out."""
+    """The segments of a partition, in order, after a clean stop."""
     logs = sorted(folder.glob("*.log"))
     segments = [Segment(int(log.stem), list(batches(log.read_bytes())), aborted(log.with_suffix(".txnindex")),
                         log.stat().st_mtime_ns // 1_000_000) for log in logs]
     segments[-1].modified = None
-    for segment in segments:
-        segment.batches = [batch for batch in segment.batches if not batch.is_placeholder()]
     return segments
 
 

@@ -96,6 +96,27 @@ impl LogView {
         is_clean.then_some(Cleanable { first_dirty, first_uncleanable: first_dirty, dirty_ratio: 0.0 })
     }
 
+    /// A round that reaches the placeholder which ends at `end`, however little of the log is dirty. `None` while that
+    /// part of the log must not be compacted.
+    ///
+    /// # Errors
+    /// [`ReadError`]
+    pub fn up_to_placeholder(
+        &self,
+        rules: &CleanRules,
+        checkpoint: Option<i64>,
+        last_stable: i64,
+        end: i64,
+        now_ms: i64,
+    ) -> Result<Option<Cleanable>, ReadError> {
+        if end <= self.first_dirty(checkpoint) {
+            return Ok(self.clean_part(checkpoint, last_stable, end));
+        }
+        let at_any_ratio = CleanRules { min_cleanable_dirty_ratio: 0.0, ..*rules };
+        let cleanable = self.cleanable(&at_any_ratio, checkpoint, last_stable, now_ms)?;
+        Ok(cleanable.filter(|cleanable| end <= cleanable.first_uncleanable))
+    }
+
     fn first_dirty(&self, checkpoint: Option<i64>) -> i64 {
         // A checkpoint outside the log was written before the log lost its end or its start.
         let valid = self.log_start()..=self.written().offset;

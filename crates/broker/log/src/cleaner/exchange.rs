@@ -17,7 +17,7 @@ pub struct Cleaned {
     pub(super) old: Vec<Arc<Segment>>,
     /// Several when one would be too large.
     pub(super) new: Vec<Arc<Segment>>,
-    /// Set if the new segments lack tombstones or markers that have expired.
+    /// Set if the new segments lack tombstones or markers that have expired, or the first batch of a leader epoch.
     pub(super) removal_state: Option<RemovalState>,
 }
 

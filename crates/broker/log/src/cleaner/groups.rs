@@ -8,6 +8,7 @@ use std::sync::Arc;
 use klamm_records::Limits;
 
 use super::dirty_keys::DirtyKeys;
+use super::epoch_starts::EpochStarts;
 use super::exchange::Cleaned;
 use super::expiry::{Expired, RemovalBounds};
 use super::rewrite::{Rewrite, groups};
@@ -30,8 +31,7 @@ pub struct Groups<'a> {
     keys: DirtyKeys,
     transactions: CleanedTransactions,
     expired: Expired,
-    /// The leader epoch of the last batch that was read. It begins at 0, because no epoch ends where that one begins.
-    leader_epoch: i32,
+    epochs: EpochStarts,
     left: std::vec::IntoIter<Vec<Arc<Segment>>>,
 }
 
@@ -55,8 +55,9 @@ impl<'a> Groups<'a> {
         let transactions = CleanedTransactions::new(&aborted, start);
         let left = groups.into_iter();
         let expired = Expired::default();
+        let epochs = EpochStarts::default();
         let rules = *rules;
-        Ok(Groups { cleaning, rules, now_ms, abort, keys, transactions, expired, leader_epoch: 0, left })
+        Ok(Groups { cleaning, rules, now_ms, abort, keys, transactions, expired, epochs, left })
     }
 
     /// The first dirty offset after the round.
@@ -74,7 +75,8 @@ impl<'a> Groups<'a> {
     /// round is aborted. Files of an aborted round are removed at the next start, those of a failed one also when the
     /// disk is full.
     ///
-    /// `new_id` returns a random number. It is called if the group loses tombstones or markers that have expired.
+    /// `new_id` returns a random number. It is called if the group loses tombstones or markers that have expired, or the first
+    /// batch of a leader epoch.
     ///
     /// # Errors
     /// [`LogFault`]: of the disk, or of a batch that cannot be read.
@@ -105,7 +107,8 @@ impl<'a> Groups<'a> {
             abort: &self.abort,
         };
         let removed_before = self.expired.removed_end;
-        let new = rewrite.run(&old, &mut self.transactions, &mut self.expired, &mut self.leader_epoch);
+        self.epochs.removed_end = 0;
+        let new = rewrite.run(&old, &mut self.transactions, &mut self.expired, &mut self.epochs);
         let new = new.or_else(|fault| {
             if fault.is_out_of_space() {
                 remove_cleaned(rewrite.home)?;
@@ -115,14 +118,15 @@ impl<'a> Groups<'a> {
         if self.abort.is_set() {
             return Ok(None);
         }
-        let has_removed = self.expired.removed_end > removed_before;
+        let has_removed = self.expired.removed_end > removed_before || self.epochs.removed_end > 0;
         let removal_state = has_removed.then(|| self.note_removal(new_id()));
         Ok(Some(Cleaned { log_queue: self.cleaning.log_queue.clone(), old, new, removal_state }))
     }
 
     fn note_removal(&mut self, id: i64) -> RemovalState {
         let state = &mut self.cleaning.removal_state;
-        state.removals = Removals { end: state.removals.end.max(self.expired.removed_end), id };
+        let end = state.removals.end.max(self.expired.removed_end).max(self.epochs.removed_end);
+        state.removals = Removals { end, id };
         *state
     }
 

@@ -21,6 +21,7 @@
 //! * [`dirty_keys`] – reads the dirty part into an [`offset_map`]
 //! * [`transactions`] – which batches were aborted, which markers are still needed
 //! * [`expiry`] – which expired tombstones and markers other copies of the log still need
+//! * [`epoch_starts`] – which first batches of leader epochs they still need
 //! * [`groups`] – step 3, one group after the other, by [`rewrite`]; [`exchange`] – steps 4 and 5
 //!
 //! After the last group, [`Groups::finish`] and [`Log::set_postponed`](crate::Log::set_postponed) store which expired
@@ -30,6 +31,7 @@
 
 mod cleanable;
 mod dirty_keys;
+mod epoch_starts;
 mod exchange;
 mod expiry;
 mod groups;

@@ -2,10 +2,6 @@
 //!
 //! A batch can grow when it is compressed again, in the worst case a hundred times. When the new segment would exceed its
 //! maximum size, the rest goes into a further one; Kafka marks such a partition as uncleanable.
-//!
-//! Unlike in Kafka, the first batch of each leader epoch stays, if necessary without records. A new replica learns where the
-//! epochs begin only from the batches that it copies. If it saw an epoch begin too late and became the leader, a returning
-//! replica would keep uncommitted records of the epoch before.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,6 +12,7 @@ use klamm_records::compact::{Left, emptied, epoch_placeholder, retain};
 use klamm_records::{BatchHeader, BatchView, Limits, Record, Scratch};
 
 use super::dirty_keys::DirtyKeys;
+use super::epoch_starts::EpochStarts;
 use super::expiry::{Expired, RemovalBounds};
 use super::transactions::CleanedTransactions;
 use super::{Abort, LastRecord, batch_in, read_batch};
@@ -24,7 +21,7 @@ use crate::fault::{DiskFault, DiskOp, LogFault};
 use crate::files::log_files::LogFiles;
 use crate::format::file_name::{FileKind, Suffix};
 use crate::segment::Segment;
-use crate::segment::scan::BatchHead;
+use crate::segment::scan::{self, BatchHead};
 
 /// Size of one write. It bounds the size of the cached pages, and so that of the steps in which they reach the disk.
 const WRITE_BYTES: usize = 256 << 10;
@@ -104,16 +101,16 @@ struct Target<'a> {
 impl Rewrite<'_> {
     /// Writes the new segment with its indexes, durably, under `.cleaned` names; several when one would be too large. They
     /// keep the modification time of the last old one: retention uses it where no record is left.
-    ///
-    /// `leader_epoch` is that of the last batch before the group, and afterwards that of its last batch.
     pub fn run(
         &self,
         group: &[Arc<Segment>],
         transactions: &mut CleanedTransactions,
         expired: &mut Expired,
-        leader_epoch: &mut i32,
+        epochs: &mut EpochStarts,
     ) -> Result<Vec<Arc<Segment>>, LogFault> {
         let modified_ms = group[group.len() - 1].modified_ms()?;
+        let gaps_end = self.gaps_end(group)?;
+        let keeps_epochs = self.bounds.all_copies < gaps_end;
         let mut finished = Vec::new();
         let mut target = self.target(group[0].base_offset())?;
         let mut scratch = Scratch::default();
@@ -125,8 +122,7 @@ impl Rewrite<'_> {
                 let batch = batch_in(&bytes, &mut upgraded, old, head, self.limits, &mut scratch)?;
                 let left = self.rewrite(&batch, transactions, &mut kept, expired, &mut scratch);
                 let mut left = left.map_err(|why| why.at(old, head))?;
-                if head.leader_epoch > *leader_epoch {
-                    *leader_epoch = head.leader_epoch;
+                if keeps_epochs && epochs.is_first(head) {
                     left.get_or_insert_with(|| epoch_placeholder(batch.header()));
                 }
                 if let Some(left) = left {
@@ -136,14 +132,36 @@ impl Rewrite<'_> {
                         finished.push(std::mem::replace(&mut target, next).finish(modified_ms)?);
                     }
                     target.append(&left, head)?;
+                    epochs.kept(head);
+                } else {
+                    epochs.removed(head);
                 }
                 // An abort belongs to the segment that has its marker.
                 kept.into_iter().for_each(|txn| target.segment.add_aborted(txn));
                 Ok(!self.abort.is_set())
             })?;
         }
+        epochs.close_gap(gaps_end);
         finished.push(target.finish(modified_ms)?);
         Ok(finished)
+    }
+
+    /// An offset after the beginning of every batch that can follow a gap of this group.
+    fn gaps_end(&self, group: &[Arc<Segment>]) -> Result<i64, LogFault> {
+        let group_end = self.offset_after(&group[group.len() - 1]);
+        let mut later = self.segments.iter().filter(|segment| segment.base_offset() >= group_end);
+        // The last batch below the high watermark stays, so no gap ends later than that.
+        let mut end = self.high_watermark;
+        let Some(next) = later.find(|segment| segment.size() > 0) else { return Ok(end) };
+        let walked = next.walk(0, next.size(), |head| {
+            end = end.min(head.base_offset.max(group_end).saturating_add(1));
+            Ok(false)
+        });
+        match walked {
+            // Damage in a later segment does not prevent the compaction of this group.
+            Ok(()) | Err(LogFault::Malformed { .. }) => Ok(end),
+            Err(fault) => Err(fault),
+        }
     }
 
     /// The base offset of the segment after `old`.
@@ -286,9 +304,8 @@ impl Target<'_> {
     /// Appends the bytes that are left of the batch `old`.
     fn append(&mut self, bytes: &[u8], old: &BatchHead) -> Result<(), LogFault> {
         let position = self.size() as u32;
-        let max_timestamp =
-            BatchView::parse(bytes).map_or(old.max_timestamp, |batch| batch.header().max_timestamp);
-        self.segment.index_append(&BatchHead { position, size: bytes.len() as u32, max_timestamp, ..*old });
+        let head = scan::parse(bytes, position).expect("a batch that was checked or built in this round");
+        self.segment.index_append(&head);
         self.pending.extend_from_slice(bytes);
         self.end = old.last_offset + 1;
         if self.pending.len() >= WRITE_BYTES { self.write() } else { Ok(()) }

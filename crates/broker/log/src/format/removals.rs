@@ -1,5 +1,5 @@
 //! `klamm-removals` in the directory of a partition: what compaction has done to its expired tombstones and transaction
-//! markers. Kafka ignores the file. It exists from the first such record on.
+//! markers, and to the first batches of its leader epochs. Kafka ignores the file. It exists from the first of these on.
 //!
 //! | Bytes | Content |
 //! |---|---|
@@ -17,7 +17,7 @@ use super::field;
 pub const FILE_NAME: &str = "klamm-removals";
 pub const BYTES: u64 = 44;
 
-/// Which tombstones and markers a log lacks because they have expired.
+/// Which tombstones and markers a log lacks because they have expired, and which first batches of leader epochs.
 ///
 /// Logs with equal values lack the same ones, and have none of the records that these delete or end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -86,7 +86,8 @@ impl Log {
         Ok(false)
     }
 
-    /// The offset from which the log has a record at every offset. Reads the headers of the batches from there on.
+    /// An offset from which the log has a record at every offset. Reads the headers of the batches from there on. It is after
+    /// the beginning of the batch that follows the last gap, because a leader epoch may have begun in that gap.
     ///
     /// Only compaction leaves gaps, and only among committed records, so a replica that has all of these has reached this
     /// offset. The high watermark cannot serve instead: after a crash its checkpoint may be below the last removal.
@@ -95,7 +96,7 @@ impl Log {
         for segment in self.segments.iter().rev() {
             match last_gap_end(segment, end) {
                 Ok(None) => end = segment.base_offset(),
-                Ok(Some(gap_end)) => return Ok(gap_end),
+                Ok(Some(gap_end)) => return Ok(gap_end.min(self.ends.assigned.offset)),
                 // A damaged segment may hide a gap, and must not prevent the start.
                 Err(LogFault::Malformed { .. }) => return Ok(end),
                 Err(fault) => return Err(fault),
@@ -105,13 +106,14 @@ impl Log {
     }
 }
 
-/// Where the last gap ends in a segment that reaches up to `end`. A gap within a batch ends with that batch.
+/// Where the last gap ends in a segment that reaches up to `end`. A gap within a batch ends with that batch, and any other
+/// with the first offset of the next batch.
 fn last_gap_end(segment: &Segment, end: i64) -> Result<Option<i64>, LogFault> {
     let mut gap_end = None;
     let mut next_offset = segment.base_offset();
     segment.walk(0, segment.size(), |head| {
         if next_offset < head.base_offset {
-            gap_end = Some(head.base_offset);
+            gap_end = Some(head.base_offset + 1);
         }
         next_offset = head.last_offset.saturating_add(1);
         if lacks_records(segment, head)? {
@@ -119,7 +121,7 @@ fn last_gap_end(segment: &Segment, end: i64) -> Result<Option<i64>, LogFault> {
         }
         Ok(true)
     })?;
-    Ok(if next_offset < end { Some(end) } else { gap_end })
+    Ok(if next_offset < end { Some(end + 1) } else { gap_end })
 }
 
 /// Whether a batch has fewer records than offsets.

@@ -363,7 +363,7 @@ impl State {
 
     /// Whether a [`Truncation`] exists. The partition may get a fetcher on another thread meanwhile, which must wait:
     /// records that it copies and reports to the leader would be cut off.
-    fn is_truncating(&self) -> bool {
+    pub(super) fn is_truncating(&self) -> bool {
         self.recovery_bound.is_some()
     }
 

@@ -27,6 +27,8 @@ pub struct LogMetrics {
     pub oldest_transaction_ms: Option<i64>,
     /// Number of expired tombstones and transaction markers that compaction still keeps; see [`klamm_log::Postponed`].
     pub postponed_removals: u64,
+    /// It is a compacted log with empty batches that Kafka's would not have, or the cleaner has not searched it yet.
+    pub may_have_placeholders: bool,
     /// The topic's `min.insync.replicas`.
     pub min_insync_replicas: i32,
     /// Number of appends that wait in this partition.
@@ -115,6 +117,7 @@ impl Partition {
             producers: state.log.producers().len(),
             oldest_transaction_ms: state.log.oldest_transaction_ms(),
             postponed_removals: if state.log.config().compact { state.log.postponed().count } else { 0 },
+            may_have_placeholders: state.may_have_placeholders(),
             min_insync_replicas,
             waiting_appends,
             waiting_fetches,

@@ -70,6 +70,8 @@ pub(super) struct State {
     pub flushed_ms: Option<i64>,
     /// The log has an unreadable batch, so the cleaner skips it.
     pub uncleanable: bool,
+    /// The log's number of truncations when the cleaner last searched it for placeholders.
+    pub placeholder_search: Option<u64>,
     pub other_copies: OtherCopies,
     /// Upper bound of the recovery point in the checkpoint, while the log is about to be truncated.
     pub recovery_bound: Option<i64>,
@@ -390,6 +392,7 @@ impl State {
             claimed_start: 0,
             flushed_ms: None,
             uncleanable: false,
+            placeholder_search: None,
             other_copies: OtherCopies::default(),
             recovery_bound: None,
             keeps_segments: false,

@@ -1,11 +1,13 @@
 //! Compacted topics: which records stay, the cleaner's checkpoint, expiry, restarts.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
+use klamm_base::codec::Records;
 use klamm_log::disk::sim::Faults;
 use klamm_node::{Cleaner, Compaction};
-use klamm_records::{BatchBuilder, BatchOptions, Scratch};
+use klamm_records::compact::epoch_placeholder;
+use klamm_records::{BatchBuilder, BatchHeader, BatchOptions, Batches, Scratch};
 use klamm_sim::Script;
 use klamm_sim::SimNode;
 use klamm_sim::calls::{create_topic, read_all};
@@ -15,6 +17,8 @@ use klamm_wire::FetchRequest;
 
 /// Longest of the cleaner's pause and of the delay before its first round.
 const BACKOFF_MS: i64 = 30_000;
+
+const FIRST_SEGMENT: &str = "t-0/00000000000000000000.log";
 
 /// About a third of a segment of `segment.bytes` 1 MiB.
 const BIG: usize = 300_000;
@@ -86,6 +90,114 @@ fn old_values_are_removed_and_new_ones_are_read_before_and_after_a_restart() {
     }
 }
 
+fn restart(script: &mut Script) {
+    script.sim.stop();
+    script.sim.start().expect("a start");
+    script.client = klamm_sim::Client::new(&script.sim);
+}
+
+/// The first offset and the number of records of each whole batch.
+fn batches(bytes: &[u8]) -> Vec<(i64, i32)> {
+    let headers = Batches::new(bytes).map_while(Result::ok).map(|batch| batch.header());
+    headers.map(|header| (header.base_offset, header.record_count)).collect()
+}
+
+/// The offsets of the empty batches in the files, which is what Kafka would serve.
+fn empty_batches(sim: &SimNode) -> Vec<i64> {
+    let files = sim.machine.disk.image(&Path::new(DIR).join("t-0"));
+    let logs = files.iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "log"));
+    let all = logs.flat_map(|(_, bytes)| batches(bytes));
+    all.filter(|(_, records)| *records == 0).map(|(offset, _)| offset).collect()
+}
+
+fn may_have_placeholders(script: &mut Script) -> bool {
+    let topics = script.sim.node().metrics(0).topics;
+    let topic = topics.iter().find(|topic| &*topic.name == "t").expect("the topic");
+    topic.partitions[0].log.expect("a replica").may_have_placeholders
+}
+
+/// A log whose records are all of a later leader epoch than 0.
+fn written_after_a_restart(records: usize) -> Script {
+    let configs = [("segment.bytes", "1048576"), ("cleanup.policy", "compact")];
+    let mut script = Script::with_configs("t", 1, &configs);
+    restart(&mut script);
+    (0..records).for_each(|n| send(&mut script, "a", Some(&format!("v{n}"))));
+    script
+}
+
+/// Starts the node with a placeholder at offset 0, followed by the batches of the first segment from `kept_from` on.
+fn start_with_placeholder(script: &mut Script, first: &BatchHeader, kept_from: i64) {
+    script.sim.stop();
+    script.sim.machine.disk.corrupt(&Path::new(DIR).join(FIRST_SEGMENT), |bytes| {
+        let kept = Batches::new(bytes).map(Result::unwrap).filter(|batch| batch.last_offset() >= kept_from);
+        let kept: Vec<u8> = kept.flat_map(|batch| batch.bytes().to_vec()).collect();
+        *bytes = [&epoch_placeholder(first)[..], &kept].concat();
+    });
+    script.sim.start().expect("a start");
+    script.client = klamm_sim::Client::new(&script.sim);
+}
+
+fn first_header(sim: &SimNode) -> BatchHeader {
+    let header =
+        BatchHeader::parse(&sim.machine.disk.image(Path::new(DIR))[&Path::new(DIR).join(FIRST_SEGMENT)]);
+    header.ok().filter(|header| header.partition_leader_epoch > 0).expect("a batch of a later epoch")
+}
+
+fn first_response(script: &mut Script) -> Vec<(i64, i32)> {
+    let response = script.fetch(&fetch("t", &[(0, 0)]));
+    let Records::Bytes(bytes) = &response.responses[0].partitions[0].records else { panic!("no records") };
+    batches(bytes)
+}
+
+#[test]
+fn a_log_without_absent_replicas_keeps_no_batch_for_the_beginning_of_an_epoch() {
+    let mut script = written_after_a_restart(10);
+    first_header(&script.sim);
+    clean(&mut script);
+    assert_eq!(empty_batches(&script.sim), [0; 0]);
+    assert_eq!(first_response(&mut script), [(8, 1)]);
+}
+
+#[test]
+fn the_placeholder_of_an_earlier_version_is_hidden_at_once_and_removed_without_new_records() {
+    let mut script = written_after_a_restart(10);
+    let first = first_header(&script.sim);
+    clean(&mut script);
+    start_with_placeholder(&mut script, &first, 1);
+    assert_eq!(empty_batches(&script.sim), [0]);
+    assert_eq!(first_response(&mut script), [(8, 1)]);
+
+    // No read has found the placeholder since this start.
+    restart(&mut script);
+    assert!(may_have_placeholders(&mut script));
+    clean(&mut script);
+    assert!(!may_have_placeholders(&mut script));
+    assert_eq!(empty_batches(&script.sim), [0; 0]);
+    assert_eq!(values(&mut script), [(8, "v8".to_owned()), (9, "v9".to_owned())]);
+    let files = script.sim.machine.disk.image(Path::new(DIR));
+    clean(&mut script);
+    let is_log = |path: &&PathBuf| path.to_string_lossy().contains(".log");
+    let later = script.sim.machine.disk.image(Path::new(DIR));
+    assert!(later.keys().filter(is_log).all(|path| files.contains_key(path)), "the log is not due again");
+}
+
+#[test]
+fn a_placeholder_that_was_copied_into_the_active_segment_is_removed() {
+    let mut script = written_after_a_restart(2);
+    let first = first_header(&script.sim);
+    start_with_placeholder(&mut script, &first, 1);
+    assert_eq!(first_response(&mut script), [(1, 1)]);
+    clean(&mut script);
+    clean(&mut script);
+    assert_eq!(empty_batches(&script.sim), [0; 0]);
+    assert!(!may_have_placeholders(&mut script));
+    send(&mut script, "b", Some("v2"));
+    script.sim.power_cut();
+    script.sim.start().expect("a start");
+    script.client = klamm_sim::Client::new(&script.sim);
+    assert_eq!(values(&mut script)[0], (1, "v1".to_owned()));
+}
+
 #[test]
 fn a_log_that_is_not_compacted_or_not_dirty_enough_keeps_all_records() {
     let mut plain = Script::with_configs("t", 1, &[("segment.bytes", "1048576"), ("retention.ms", "-1")]);
@@ -103,7 +215,7 @@ fn a_log_that_is_not_compacted_or_not_dirty_enough_keeps_all_records() {
 fn a_log_that_cannot_be_read_is_skipped_and_stays_online() {
     let mut script = compacted(&[]);
     // A damaged byte in the first segment, behind the first header.
-    let path = Path::new(DIR).join("t-0/00000000000000000000.log");
+    let path = Path::new(DIR).join(FIRST_SEGMENT);
     script.sim.machine.disk.corrupt(&path, |bytes| bytes[1000] ^= 1);
     clean(&mut script);
     assert_eq!(checkpoint(&script.sim), None);

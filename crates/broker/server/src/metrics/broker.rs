@@ -180,6 +180,11 @@ fn write_directories(text: &mut Text, metrics: &NodeMetrics) {
         "Expired tombstones and transaction markers that are kept for a replica or a move that lacks or has just copied them.",
         logs(metrics).map(|log| log.postponed_removals).sum::<u64>(),
     );
+    text.number(
+        "klamm_log_cleaner_logs_with_placeholders",
+        "Compacted logs that have empty batches for the beginnings of leader epochs, or have not been searched for them yet.",
+        logs(metrics).filter(|log| log.may_have_placeholders).count(),
+    );
     text.total("klamm_log_scrubbed_bytes", "Bytes that the scrubber has checked.", metrics.scrubbed.bytes);
     text.total(
         "klamm_log_scrub_errors",

@@ -132,7 +132,7 @@ fn reopen_with_damaged_file(subject: Subject) -> Subject {
 }
 
 #[test]
-fn with_a_damaged_file_the_removals_end_after_the_last_missing_record() {
+fn with_a_damaged_file_the_removals_reach_beyond_the_last_gap() {
     let (mut subject, checkpoint) = expiring();
     clean_again(&mut subject, checkpoint, absent_at(4), HORIZON_MS);
     // These fill several segments, and other replicas may lack them.
@@ -145,7 +145,7 @@ fn with_a_damaged_file_the_removals_end_after_the_last_missing_record() {
         records.iter().filter(|record| !record.ends_with("(0)")).map(|record| offset_of(record)).collect();
     let last_missing = (0..committed).rev().find(|offset| !present.contains(offset)).unwrap();
     assert!(last_missing >= 3, "the marker was removed");
-    assert_eq!(subject.log.removals().end, last_missing + 1);
+    assert_eq!(subject.log.removals().end, last_missing + 2, "an epoch may have begun in the gap");
     assert!(!subject.reopen(false).1.reset_removals);
 }
 

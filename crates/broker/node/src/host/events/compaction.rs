@@ -64,8 +64,9 @@ impl fmt::Display for CompactionEvent {
             CompactionEvent::CopiedAgain { dir, partition, end, removals_end } => write!(
                 f,
                 "{partition} is copied again from its start: this replica ended at offset {end}, and the leader has removed \
-                 tombstones or transaction markers below offset {removals_end}. See {SETTING}. The old records are \
-                 kept in {}/{partition}/*.truncated; delete these files when the replica is in the ISR again",
+                 tombstones, transaction markers or the beginning of a leader epoch below offset {removals_end}. See \
+                 {SETTING}. The old records are kept in {}/{partition}/*.truncated; delete these files when the replica is \
+                 in the ISR again",
                 dir.display()
             ),
             CompactionEvent::RemovalsReset { dir, partition } => write!(

@@ -71,8 +71,12 @@ impl Partition {
             let first_dirty = checkpoint.unwrap_or_default().max(view.log_start());
             self.warn_of_future_timestamps(&view, first_dirty, round.now, round.events);
         }
-        // Without new records, a round is due only for the tombstones and markers that have waited.
-        cleanable.or_else(|| view.clean_part(checkpoint, last_stable, released_end?))
+        // Without new records, a round is due only for the tombstones, markers and placeholders that have waited.
+        cleanable.or_else(|| view.clean_part(checkpoint, last_stable, released_end?)).or_else(|| {
+            let end = *self.needless_placeholders(round).first()?;
+            view.up_to_placeholder(&rules, checkpoint, last_stable, end, round.now.wall_ms)
+                .unwrap_or_default()
+        })
     }
 
     /// The end of the postponed tombstones and markers, if all of them may be removed now. Warns if they wait for a copy.
@@ -93,7 +97,7 @@ impl Partition {
         round.moves.of(self.id).is_some()
     }
 
-    fn removal_bounds(&self, round: Round<'_>) -> RemovalBounds {
+    pub(super) fn removal_bounds(&self, round: Round<'_>) -> RemovalBounds {
         let is_moving = self.is_moving(round);
         self.lock().removal_bounds(is_moving, round.replica_wait_max_ms, round.now.mono)
     }
@@ -231,6 +235,7 @@ pub fn due_logs(
     }
     let ends = checkpoint(directory)?;
     let due = candidates.iter().filter_map(|partition| {
+        partition.prepare_placeholders(round);
         let end = ends.get(&partition.name()).copied();
         Some((*partition, partition.cleanable(round, end)?))
     });

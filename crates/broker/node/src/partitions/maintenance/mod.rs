@@ -3,6 +3,7 @@
 //! * [`log_start`] – retention and DeleteRecords
 //! * [`cleaning`] – compaction; [`compaction_queue`] – which logs are compacted at the same time
 //! * [`other_copies`], `removal_bounds` – the tombstones and transaction markers that other copies of a log still need
+//! * `placeholders` – removes the empty batches that they no longer need
 //! * `future_timestamps` – warns when timestamps prevent both
 //! * `flush` – syncs by age
 
@@ -12,4 +13,5 @@ mod flush;
 mod future_timestamps;
 pub mod log_start;
 pub mod other_copies;
+mod placeholders;
 mod removal_bounds;

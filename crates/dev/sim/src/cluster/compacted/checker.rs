@@ -72,7 +72,7 @@ impl Checker {
             let Some(log) = log_of(machine, index).filter(|log| log.high_watermark > history.end) else {
                 continue;
             };
-            for batch in batches_of(machine, index, log.log_end) {
+            for batch in replica_of(machine, index, log.log_end).0 {
                 if batch.0.base_offset == history.end && batch.0.next_offset() <= log.high_watermark {
                     history.entries.insert(history.end, Entry::of(&batch));
                     history.epoch_starts.entry(batch.0.partition_leader_epoch).or_insert(history.end);
@@ -91,12 +91,13 @@ impl Checker {
             // A shorter log may lack values, because later records have replaced them in its source.
             let is_complete = |log: &LogMetrics| is_in_isr && log.log_end >= history.end && !log.is_offline;
             let Some(log) = log_of(machine, index).filter(is_complete) else { continue };
-            let batches = batches_of(machine, index, log.log_end);
+            let (batches, removed_end) = replica_of(machine, index, log.log_end);
+            let needed_from = history.needed_from(machine.id, self.waits_for_ever);
             let known = batches.iter().filter(|(header, _)| header.base_offset < history.end);
-            history.check_epochs(known.clone(), machine.id, index);
+            history.check_epochs(known.clone(), removed_end, needed_from, (machine.id, index));
             let entries: Entries = known.map(|batch| (batch.0.base_offset, Entry::of(batch))).collect();
             history.check_table(&Table::of(&entries), machine.id, index);
-            if let Some(needed_from) = history.needed_from(machine.id, self.waits_for_ever) {
+            if let Some(needed_from) = needed_from {
                 history.check_kept(&entries, needed_from, machine.id, index);
             }
         }
@@ -116,15 +117,24 @@ impl History {
         assert!(differences.is_empty(), "{TOPIC}-{index} on node {node} has wrong values: {differences:?}");
     }
 
-    /// A copy of these batches must learn the same beginnings of epochs. Nothing ends where epoch 0 begins.
-    fn check_epochs<'a>(&self, batches: impl Iterator<Item = &'a Batch>, node: i32, index: i32) {
-        let mut starts = BTreeMap::new();
-        for (header, _) in batches {
-            starts.entry(header.partition_leader_epoch).or_insert(header.base_offset);
+    /// A copy of these batches must learn the beginnings of the epochs that an absent replica has not reached. Any other
+    /// epoch may seem to begin later, but only below `removed_end`. Nothing ends where epoch 0 begins.
+    fn check_epochs<'a>(
+        &self,
+        batches: impl Iterator<Item = &'a Batch>,
+        removed_end: i64,
+        needed_from: Option<i64>,
+        (node, index): (i32, i32),
+    ) {
+        let offsets = BTreeSet::from_iter(batches.map(|(header, _)| header.base_offset));
+        for (epoch, start) in self.epoch_starts.range(1..).filter(|(_, start)| !offsets.contains(start)) {
+            let seen_at = offsets.range(start..).next().copied().unwrap_or(self.end);
+            let what = format!(
+                "epoch {epoch} of {TOPIC}-{index} on node {node} begins at {seen_at}, not at {start}"
+            );
+            assert!(seen_at < removed_end, "{what}, but its removals end at {removed_end}");
+            assert!(needed_from.is_none_or(|from| *start < from), "{what}, but a copy needs it");
         }
-        let later =
-            |starts: &BTreeMap<i32, i64>| Vec::from_iter(starts.range(1..).map(|(epoch, at)| (*epoch, *at)));
-        assert_eq!(later(&starts), later(&self.epoch_starts), "the epochs of {TOPIC}-{index} on node {node}");
     }
 
     /// The offset from which some copy of a broker's log certainly needs all tombstones and markers.
@@ -154,13 +164,13 @@ pub fn log_of(machine: &Machine, index: i32) -> Option<LogMetrics> {
     topic.partitions.iter().find(|partition| partition.partition == index)?.log
 }
 
-/// The batches of the replica that ends at `log_end`. A directory that has failed may have another log, which may even have
-/// that end in an earlier leader epoch.
-fn batches_of(machine: &Machine, index: i32, log_end: i64) -> Vec<Batch> {
+/// The batches of the replica that ends at `log_end`, and the end of its removals. A directory that has failed may have
+/// another log, which may even have that end in an earlier leader epoch.
+fn replica_of(machine: &Machine, index: i32, log_end: i64) -> (Vec<Batch>, i64) {
     let folders = Folder::all(machine, &format!("{TOPIC}-{index}"));
-    let rank = |batches: &Vec<Batch>| {
+    let rank = |(batches, _): &(Vec<Batch>, i64)| {
         let (last, _) = batches.last()?;
         Some((last.next_offset() == log_end, last.partition_leader_epoch, last.base_offset))
     };
-    folders.iter().map(Folder::batches).max_by_key(rank).unwrap_or_default()
+    folders.iter().map(|folder| (folder.batches(), folder.removed_end())).max_by_key(rank).unwrap_or_default()
 }

@@ -187,11 +187,13 @@ impl Cluster {
         partitions.flat_map(|(index, it)| it.replicas.iter().map(move |id| (*id, index))).collect()
     }
 
-    /// Whether all replicas have committed their records and keep no expired tombstone or marker.
+    /// Whether all replicas have committed their records and keep no expired tombstone or marker, and no placeholder.
     fn has_settled(&self) -> bool {
         self.compacted_replicas().into_iter().all(|(id, index)| {
             let log = log_of(&self.machines[&id], index);
-            log.is_some_and(|log| log.postponed_removals == 0 && log.high_watermark == log.log_end)
+            log.is_some_and(|log| {
+                log.postponed_removals == 0 && !log.may_have_placeholders && log.high_watermark == log.log_end
+            })
         })
     }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use klamm_base::codec::Records;
-use klamm_log::format::{leader_epoch_checkpoint, producer_snapshot};
+use klamm_log::format::{leader_epoch_checkpoint, producer_snapshot, removals};
 use klamm_records::{BatchHeader, Batches};
 
 use crate::cluster::member::DIRECTORIES;
@@ -51,6 +51,14 @@ impl Folder {
         let of_segment =
             |(_, bytes): (i64, &Vec<u8>)| Vec::from_iter(batches_of(&Bytes::from(bytes.clone())));
         self.segments().flat_map(of_segment).collect()
+    }
+
+    /// The end of what compaction has removed; `i64::MAX` if the file is damaged, because a start then assumes the worst.
+    pub fn removed_end(&self) -> i64 {
+        match self.file(removals::FILE_NAME) {
+            [] => 0,
+            bytes => removals::decode(bytes).map_or(i64::MAX, |(removals, _)| removals.end),
+        }
     }
 
     fn file(&self, name: &str) -> &[u8] {
