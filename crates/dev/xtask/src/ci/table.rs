@@ -11,11 +11,21 @@ pub const FIXED: [&str; 11] =
     ["fmt", "tidy", "shape", "deny", "clippy", "lint", "links", "test", "build", "counts", "manual"];
 
 /// The suites that every run has too, because they show that no data is lost and that responses are Kafka's.
-pub const DATA_SAFETY: [&str; 8] =
-    ["kill9", "power", "faults", "logdirs", "history", "exactlyonce", "golden", "answers"];
+pub const DATA_SAFETY: [&str; 9] = [
+    "kill9",
+    "power",
+    "faults",
+    "logdirs",
+    "history",
+    "exactlyonce",
+    "golden",
+    "answers",
+    "client-histories",
+];
 
 /// Steps that never fill spare time, because they take long or their figures are not judged.
-pub const NEVER_SPARE: [&str; 15] = [
+pub const NEVER_SPARE: [&str; 16] = [
+    "client-histories-return",
     "link-sources",
     "link-move",
     "link-kills",
