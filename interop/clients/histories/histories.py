@@ -29,7 +29,7 @@ QUICK = ("plain.*", "away.epoch-before-large", "away.ended-producers-alone", "re
          "restored.lost-epoch", "restored.compacted-transactions", "restored.deleted", "tiered-restored.transactions")
 # Number of clients that read at the same time.
 CLIENTS_AT_ONCE = 3
-# Maximum time for a job that is known to fail, in seconds.
+# The patience with a job that is known to fail, in seconds.
 SHORT_PATIENCE = 15
 
 
@@ -90,7 +90,7 @@ class Run:
     def judge(self, server: str, topic: Topic, jobs: Iterable[tuple[str, Job]]) -> None:
         before = self.failures
         for name, job in jobs:
-            if not (failure := job.failure()):
+            if not (failure := job.failure(self.clients[name])):
                 continue
             message = f"{server}, {topic.name}, {name}, {job.isolation_level}: {failure}"
             if known := known_failure(name, topic, server == "Kafka"):
@@ -177,7 +177,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--written-by", type=lambda text: pathlib.Path(text).resolve(strict=True), metavar="BINARY",
                         help="another version of Klamm makes the histories")
     parser.add_argument("--known", action="store_true", help="try the known failures on Klamm too")
-    parser.add_argument("--patience", type=float, default=90, metavar="SECONDS", help="maximum time for reading a topic")
+    parser.add_argument("--patience", type=float, default=90, metavar="SECONDS", help="maximum time in which a client reads nothing")
     parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="copy the logs and data directories there at the end")
     options = parser.parse_args()
     if options.kafka and (options.return_to_kafka or options.written_by):

@@ -49,8 +49,15 @@ ALL = [History(journey, name) for journey, takes in JOURNEYS.items() for name, c
 
 def each(items: Iterable[T], action: Callable[[T], object]) -> None:
     """Runs the action for several items at a time, because it mostly waits."""
+    def run(item: T) -> None:
+        try:
+            action(item)
+        except Exception as error:
+            error.add_note(f"for {item}")
+            raise
+
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        list(pool.map(action, items))
+        list(pool.map(run, items))
 
 
 def store_settings(store: pathlib.Path) -> list[str]:

@@ -1,4 +1,5 @@
 """The clients, and the processes in which they read."""
+import concurrent.futures
 import dataclasses
 import os
 import pathlib
@@ -15,11 +16,11 @@ from nodes import variables
 from topic import END, Line, Topic, difference
 
 COMMITTED, UNCOMMITTED = "read_committed", "read_uncommitted"
-# Maximum number of jobs of a process that have begun within the last `STAGGER_SECONDS` and still run. So a process is not
-# flooded, and jobs that hang do not hold back the others.
-JOBS_MAX, STAGGER_SECONDS = 8, 2
-# Maximum time for which the first job runs alone, while the process loads its code.
-WARM_UP_SECONDS = 10
+CRASHED = "the process has crashed"
+# Maximum number of jobs that a process runs at a time, without those that seem to hang.
+JOBS_MAX = 6
+# After this time without a record, in seconds, the running jobs seem to hang, and further ones begin.
+SILENCE_SECONDS = 10
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,9 +64,9 @@ class Job:
     """A client reads a topic from its start."""
     topic: Topic
     isolation_level: str
-    # Maximum number of seconds.
+    # Maximum number of seconds in which its process reads nothing. A busy machine is slow, but makes progress.
     patience: float
-    began: float = 0
+    seems_to_hang: bool = False
     lines: list[Line] = dataclasses.field(default_factory=list)
     has_ended: bool = False
     error: str = ""
@@ -73,34 +74,38 @@ class Job:
     def end(self, error: str = "") -> None:
         self.has_ended, self.error = True, error
 
-    def take(self, client: Client, text: str) -> None:
+    def take(self, text: str) -> None:
         """Takes a line of the reader without the number of the job."""
         if text.startswith("error "):
             self.end(text.strip()[:300])
             return
         offset, key, digest = text.strip().split(" ")
         line = Line(int(offset), bytes.fromhex(key), digest)
-        if not (client.shows_markers and line.offset in self.topic.markers):
-            self.lines.append(line)
-        if line.key == END or len(self.lines) > len(self.topic.written):
+        self.lines.append(line)
+        # A client may also repeat records without end.
+        if line.key == END or len(self.lines) > self.topic.end:
             self.end()
 
-    def failure(self) -> str:
-        found = difference(self.topic.expected(self.isolation_level == COMMITTED), self.lines)
+    def failure(self, client: Client) -> str:
+        lines = [line for line in self.lines if not (client.shows_markers and line.offset in self.topic.markers)]
+        found = difference(self.topic.expected(self.isolation_level == COMMITTED), lines)
         return ", ".join(filter(None, (found, self.error)))
 
 
 def read(client: Client, jobs: Sequence[Job]) -> None:
     """Runs the jobs in one process. If that crashes, each job that it has not ended gets its own, to find the cause."""
-    if not (crash := read_in_process(client, jobs)):
-        return
-    unfinished = [job for job in jobs if not job.has_ended]
-    if len(jobs) == 1:
-        jobs[0].end(crash)
-        return
-    for job in unfinished:
+    def alone(job: Job) -> None:
         job.lines.clear()
-        read(client, [job])
+        if crash := read_in_process(client, [job]):
+            job.end(crash)
+
+    if crash := read_in_process(client, jobs):
+        unfinished = [job for job in jobs if not job.has_ended]
+        with concurrent.futures.ThreadPoolExecutor(JOBS_MAX) as pool:
+            list(pool.map(alone, unfinished))
+        # A crash counts even if it does not happen again.
+        if unfinished and not any(job.error.startswith(CRASHED) for job in unfinished):
+            unfinished[0].end(crash)
 
 
 def read_in_process(client: Client, jobs: Sequence[Job]) -> str:
@@ -117,42 +122,47 @@ def read_in_process(client: Client, jobs: Sequence[Job]) -> str:
         forwarder = threading.Thread(target=forward)
         forwarder.start()
         try:
-            if supervise(client, jobs, process, output):
+            if supervise(jobs, process, output):
                 return ""
         finally:
             process.kill()
             forwarder.join()
         errors.seek(0)
-        return f"the process has crashed: {' '.join(errors.read(300).split())}"
+        return f"{CRASHED}: {' '.join(errors.read(300).split())}"
 
 
-def supervise(client: Client, jobs: Sequence[Job], process: subprocess.Popen[str], output: queue.SimpleQueue[str]) -> bool:
+def supervise(jobs: Sequence[Job], process: subprocess.Popen[str], output: queue.SimpleQueue[str]) -> bool:
     """Begins the jobs and collects their lines. Returns whether the process has lived until all have ended."""
     assert process.stdin, "it is piped"
     begun = 0
+    last_progress = time.monotonic()
     while not all(job.has_ended for job in jobs):
-        now = time.monotonic()
         running = [job for job in jobs[:begun] if not job.has_ended]
-        is_warming_up = begun == 1 and running and now - jobs[0].began < WARM_UP_SECONDS
-        if begun < len(jobs) and not is_warming_up and sum(now - job.began < STAGGER_SECONDS for job in running) < JOBS_MAX:
+        # The first job runs alone while the process loads its code.
+        room = JOBS_MAX if jobs[0].has_ended or jobs[0].seems_to_hang else 1
+        if begun < len(jobs) and sum(not job.seems_to_hang for job in running) < room:
             job = jobs[begun]
-            job.began = now
             try:
                 os.write(process.stdin.fileno(),
                          f"{begun} {job.topic.cluster.bootstrap} {job.topic.name} {job.isolation_level}\n".encode())
             except BrokenPipeError:
                 return False
             begun += 1
+            last_progress = time.monotonic()
             continue
+        silence = time.monotonic() - last_progress
         for job in running:
-            if now - job.began > job.patience:
-                job.end(f"no end within {job.patience:.0f} s")
+            job.seems_to_hang |= silence > SILENCE_SECONDS
+            if silence > job.patience:
+                job.end(f"then nothing for {job.patience:.0f} s")
         try:
             number, _, text = output.get(timeout=0.1).partition(" ")
         except queue.Empty:
             continue
         if not number:
             return False
-        if not jobs[int(number)].has_ended:
-            jobs[int(number)].take(client, text)
+        job = jobs[int(number)]
+        if not job.has_ended:
+            job.take(text)
+            last_progress = time.monotonic()
     return True

@@ -97,6 +97,9 @@ class Topic:
         # The offsets before which the log is compacted, and before which its tombstones and markers have expired.
         self.compacted_before = self.expired_before = 0
 
+    def __str__(self) -> str:
+        return self.name
+
     def create(self, settings: Mapping[str, str]) -> None:
         self.brokers.create(self.name, 1, {"internal.segment.bytes": str(self.segment_bytes), "retention.ms": "-1",
                                            "max.message.bytes": str(4 << 20), **settings}, self.replicas)
