@@ -127,7 +127,6 @@ class Run:
 
     def return_to_kafka(self, world: World) -> None:
         """Kafka runs one cluster at a time, to save memory."""
-        self.wait_for_repair(world)
         world.end_link()
         for cluster in world.clusters:
             journeys.stop(cluster)
@@ -152,6 +151,10 @@ class Run:
             if options.written_by:
                 self.restart_with(world, tested)
             self.read_all("Kafka" if options.kafka else "Klamm", list(world.topics.values()))
+            if options.written_by or options.return_to_kafka:
+                self.wait_for_repair(world)
+                # The repair may have replaced segments after the clients have read them.
+                world.settle(world.topics.values())
             if options.return_to_kafka:
                 self.return_to_kafka(world)
             check_no_panic(node for cluster in world.clusters for node in cluster.nodes.values())
