@@ -92,9 +92,18 @@ impl LogView {
         self.segments.get(index + 1).map_or(self.written.offset, |next| next.base_offset())
     }
 
+    /// Whether a later segment begins at or below `offset`. Until that one has a batch, the ends of the log still have their
+    /// positions in `segment`, and these are wrong once compaction has written it again.
+    fn is_closed_at(&self, segment: &Segment, offset: i64) -> bool {
+        let is_later = |other: &Arc<Segment>| other.base_offset() > segment.base_offset();
+        self.segments.last().is_some_and(is_later)
+            && self.segment_index(offset).is_some_and(|index| is_later(&self.segments[index]))
+    }
+
     /// Bytes of a segment that lie below `upper`, whose place is known; 0 when the segment begins behind it.
     fn limit(&self, segment: &Segment, upper: LogOffset) -> u32 {
         match segment.base_offset().cmp(&upper.segment_base_offset) {
+            _ if self.is_closed_at(segment, upper.offset) => segment.size(),
             std::cmp::Ordering::Less => segment.size(),
             std::cmp::Ordering::Equal => upper.position,
             std::cmp::Ordering::Greater => 0,

@@ -159,7 +159,11 @@ impl LogView {
         }
         let len = max_bytes.max(head.size).min(limit - head.position);
         let len = segment.verified_len(&head, len, limit, self.offset_after(index))?;
-        assert_within(offset, &head, start, len, upper);
+        let last = head.last_offset;
+        assert!(last >= offset, "invariant 3: a read at {offset} begins with a batch that ends at {last}");
+        if !self.is_closed_at(segment, upper.offset) {
+            assert_within(start, len, upper);
+        }
         let mut slice = slice(segment, head.position, len)?;
         // The newest bytes are cached if older ones are, such as the header that was just read.
         if no_wait::is_active() && (head.position + len < limit || limit != upper.position) {
@@ -183,7 +187,8 @@ impl LogView {
     }
 
     /// Like [`LogView::read`], for a reader that knows its position, such as from the upper bound of an earlier read, so
-    /// nothing has to be looked up. `None` if the bytes are not all in one segment, were never checked, or have a placeholder.
+    /// nothing has to be looked up. `None` if the bytes are not all in the segment of the bound, were never
+    /// checked, or have a placeholder.
     pub fn read_from(&self, start: LogOffset, max_bytes: u32, upper: LogOffset) -> Option<LogRead> {
         let upper = if upper.offset > self.written.offset { self.written } else { upper };
         let len = upper.bytes_since(&start)?;
@@ -194,7 +199,8 @@ impl LogView {
             self.segments.binary_search_by_key(&start.segment_base_offset, |segment| segment.base_offset());
         let segment = &self.segments[index.ok()?];
         let len = max_bytes.min(len as u32);
-        let is_plain = segment.is_verified(start.position, len)
+        let is_plain = !self.is_closed_at(segment, upper.offset)
+            && segment.is_verified(start.position, len)
             && segment.placeholders_within(start.position..start.position + len).is_empty();
         let slice = is_plain.then(|| slice(segment, start.position, len))?.ok()?;
         Some(LogRead { start, slice: Some(slice), spanned_bytes: len, first_batch_incomplete: false })
@@ -279,11 +285,9 @@ impl LogView {
     }
 }
 
-/// Asserts that the `len` bytes from `start` on, which begin with the batch `head`, answer a read from `offset` to `upper`.
-/// The upper bound is compared by position, because the offsets in a file may be damaged.
-fn assert_within(offset: i64, head: &BatchHead, start: LogOffset, len: u32, upper: LogOffset) {
-    let last = head.last_offset;
-    assert!(last >= offset, "invariant 3: a read at {offset} begins with a batch that ends at {last}");
+/// Asserts that the `len` bytes from `start` on are below `upper`. It is compared by position, because the offsets in a file
+/// may be damaged.
+fn assert_within(start: LogOffset, len: u32, upper: LogOffset) {
     let segment = start.segment_base_offset;
     let end = start.position + len;
     assert!(

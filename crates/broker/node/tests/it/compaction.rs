@@ -191,6 +191,7 @@ fn a_placeholder_that_was_copied_into_the_active_segment_is_removed() {
     clean(&mut script);
     assert_eq!(empty_batches(&script.sim), [0; 0]);
     assert!(!may_have_placeholders(&mut script));
+    assert_eq!(first_response(&mut script), [(1, 1)], "the new segment has no batch yet");
     send(&mut script, "b", Some("v2"));
     script.sim.power_cut();
     script.sim.start().expect("a start");

@@ -126,3 +126,21 @@ fn recovery_accepts_gaps_after_compaction_is_disabled() {
     assert!(recovery.scanned_segments > 1 && recovery.dropped_segments == 0, "{recovery:?}");
     assert_eq!(read(&subject.log.view()), before, "the second segment begins at {second}");
 }
+
+#[test]
+fn a_log_is_read_to_its_end_while_the_segment_after_a_compacted_one_is_empty() {
+    for batches in [3, 12] {
+        let mut subject = compacted();
+        overwrite(&mut subject, "a", batches);
+        let end = subject.log.ends().written;
+        let start = subject.log.view().locate(end.offset - 1).unwrap();
+        subject.writer.submit(subject.log.roll(end.offset, NOW_MS).unwrap(), ());
+        subject.work().unwrap();
+        clean(&mut subject, &rules(), None, NOW_MS).unwrap();
+
+        let view = subject.log.view();
+        assert_eq!(read_to(&view, end), [format!("{0}:a={0}", batches - 1)]);
+        assert!(view.read_from(start, 1 << 20, end).is_none(), "both positions are outdated");
+        assert_eq!(view.offset_for_timestamp(NOW_MS + 1).unwrap(), None);
+    }
+}
