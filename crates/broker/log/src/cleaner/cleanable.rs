@@ -117,7 +117,7 @@ impl LogView {
         Ok(cleanable.filter(|cleanable| end <= cleanable.first_uncleanable))
     }
 
-    fn first_dirty(&self, checkpoint: Option<i64>) -> i64 {
+    pub(crate) fn first_dirty(&self, checkpoint: Option<i64>) -> i64 {
         // A checkpoint outside the log was written before the log lost its end or its start.
         let valid = self.log_start()..=self.written().offset;
         checkpoint.filter(|offset| valid.contains(offset)).unwrap_or(self.log_start())

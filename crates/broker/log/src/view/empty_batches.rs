@@ -16,6 +16,9 @@ use crate::format::file_name::FileKind;
 use crate::offset::LogOffset;
 use crate::segment::verify::check_order;
 
+/// After this number of batches without a gap, a search assumes that the rest of the log was never compacted.
+const BATCHES_WITHOUT_GAP_MAX: u32 = 200;
+
 impl LogView {
     /// The batch with which a consumer's read begins, if the one at its offset is `empty`.
     pub(super) fn first_for_consumer(
@@ -46,18 +49,38 @@ impl LogView {
         Ok(first)
     }
 
-    /// Looks for placeholders at the beginnings of these epochs, which is where compaction leaves them. Others come with the
-    /// batches of links and backups, and are found when they are first read.
+    /// Looks for placeholders where they usually are, without reading the whole log: at the beginnings of these epochs, and
+    /// among the gaps with which the dirty part of a copy begins. Any others are found when they are first read.
     ///
     /// # Errors
     /// [`ReadError`]
-    pub fn find_placeholders(&self, epochs: &[EpochEntry]) -> Result<(), ReadError> {
-        for entry in epochs.iter().filter(|entry| entry.epoch > 0 && entry.start_offset < self.written.offset)
-        {
-            let found =
-                self.explained(self.first_batch(entry.start_offset.max(self.log_start), self.written))?;
-            if let Some(FoundBatch { index, head }) = found {
+    pub fn find_placeholders(&self, epochs: &[EpochEntry], checkpoint: Option<i64>) -> Result<(), ReadError> {
+        let starts =
+            epochs.iter().filter(|entry| entry.epoch > 0).map(|entry| entry.start_offset.max(self.log_start));
+        for start in starts {
+            if let Some(FoundBatch { index, head }) = self.explained(self.first_batch(start, self.written))? {
                 self.segments[index].note_placeholder(&head);
+            }
+        }
+        self.explained(self.find_placeholders_among_gaps(self.first_dirty(checkpoint)))
+    }
+
+    /// A link or a restore copies the placeholders of its source, but gives them its own leader epoch.
+    fn find_placeholders_among_gaps(&self, mut offset: i64) -> Result<(), ReadError> {
+        let Some(first) = self.first_batch(offset, self.written)? else { return Ok(()) };
+        let mut without_gap = 0;
+        for (index, segment) in self.segments.iter().enumerate().skip(first.index) {
+            let position = if index == first.index { first.head.position } else { 0 };
+            segment.walk(position, self.limit(segment, self.written), |head| {
+                segment.note_placeholder(head);
+                // Batches of magic 0 and 1 show only their last offset.
+                let follows_gap = head.magic == 2 && head.base_offset > offset;
+                without_gap = if follows_gap || head.is_empty() { 0 } else { without_gap + 1 };
+                offset = head.last_offset.saturating_add(1);
+                Ok(without_gap < BATCHES_WITHOUT_GAP_MAX)
+            })?;
+            if without_gap >= BATCHES_WITHOUT_GAP_MAX {
+                break;
             }
         }
         Ok(())
@@ -185,6 +208,18 @@ mod tests {
         let aborted = view.aborted_transactions(&read, view.written().offset).unwrap();
         assert_eq!(aborted, [AbortedTransaction { producer_id: 7, first_offset: 201 }]);
         assert_eq!(offsets(read), [0, 201, 202]);
+    }
+
+    #[test]
+    fn the_placeholders_of_a_copy_are_found_after_a_start_without_reading_all_of_it() {
+        let stretch = "r".repeat(150);
+        let mut subject = log_of(&format!("{stretch}p{stretch}|p{stretch}{stretch}pr"));
+        subject.log.close().unwrap();
+        let view = subject.reopen(true).0.log.view();
+        view.find_placeholders(&[], None).unwrap();
+        assert_eq!(view.placeholder_ends(604), [151, 302]);
+        view.read(302, ALL, view.written(), true).unwrap();
+        assert_eq!(view.placeholder_ends(604), [151, 302, 603]);
     }
 
     #[test]

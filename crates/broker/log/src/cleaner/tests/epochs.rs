@@ -137,7 +137,7 @@ fn placeholders_are_found_after_a_start_and_make_the_log_due_at_any_ratio() {
     subject.log.close().unwrap();
     let (subject, _) = subject.reopen(true);
     let view = subject.log.view();
-    view.find_placeholders(subject.log.epochs()).unwrap();
+    view.find_placeholders(subject.log.epochs(), Some(36)).unwrap();
     assert_eq!(placeholder_ends(&subject), [13, 25]);
 
     let never = CleanRules { min_cleanable_dirty_ratio: 1.0, ..rules() };

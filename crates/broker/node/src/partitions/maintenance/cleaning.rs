@@ -235,8 +235,8 @@ pub fn due_logs(
     }
     let ends = checkpoint(directory)?;
     let due = candidates.iter().filter_map(|partition| {
-        partition.prepare_placeholders(round);
         let end = ends.get(&partition.name()).copied();
+        partition.prepare_placeholders(round, end);
         Some((*partition, partition.cleanable(round, end)?))
     });
     let mut due: Vec<_> = due.collect();

@@ -13,8 +13,8 @@ use crate::partitions::{LogOwner, Partition};
 impl Partition {
     /// Finds the placeholders from before the start, and closes the active segment if it has one that may be removed.
     /// Reads files without holding the lock.
-    pub(super) fn prepare_placeholders(self: &Arc<Self>, round: Round<'_>) {
-        self.find_placeholders();
+    pub(super) fn prepare_placeholders(self: &Arc<Self>, round: Round<'_>, checkpoint: Option<i64>) {
+        self.find_placeholders(checkpoint);
         let Some(&last_end) = self.needless_placeholders(round).last() else { return };
         let mut state = self.lock();
         let end = state.log.ends().assigned;
@@ -42,7 +42,7 @@ impl Partition {
         }
     }
 
-    fn find_placeholders(&self) {
+    fn find_placeholders(&self, checkpoint: Option<i64>) {
         let (view, epochs, truncations) = {
             let state = self.lock();
             if state.has_searched_placeholders() || state.check_log().is_err() {
@@ -51,7 +51,7 @@ impl Partition {
             (state.log.view(), state.log.epochs().to_vec(), state.log.truncations())
         };
         // After a failure, the next check searches again.
-        if view.find_placeholders(&epochs).is_ok() {
+        if view.find_placeholders(&epochs, checkpoint).is_ok() {
             self.lock().placeholder_search = Some(truncations);
         }
     }
