@@ -4,7 +4,7 @@
 //!
 //! | Empty batch | A consumer gets it |
 //! |---|---|
-//! | a placeholder, which Kafka's log would not have | never |
+//! | a placeholder, which Kafka's log would not have | only as the last batch |
 //! | the last batch of a producer, which Kafka keeps too | together with the next batch that has records, or if none follows |
 //! | the last batch that the consumer may read | always, because other clients need it to reach the end of the log |
 
