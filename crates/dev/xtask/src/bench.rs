@@ -1,6 +1,7 @@
 //! `cargo xtask bench`: builds the benchmark and the binary that it measures, and runs it.
 
 use crate::Findings;
+use crate::child::succeed;
 use crate::repo::Repo;
 use std::io;
 use std::process::{Command, Stdio};
@@ -47,12 +48,5 @@ fn kafka_jars(repo: &Repo) -> io::Result<String> {
     match fetched.status.success() {
         true => Ok(String::from_utf8_lossy(&fetched.stdout).trim_end().to_owned()),
         false => Err(io::Error::other("Kafka cannot be fetched")),
-    }
-}
-
-fn succeed(command: &mut Command) -> io::Result<()> {
-    match command.status()? {
-        status if status.success() => Ok(()),
-        status => Err(io::Error::other(format!("{}: {status}", command.get_program().display()))),
     }
 }

@@ -1,6 +1,7 @@
 //! Programs that xtask starts and that may build the workspace.
 
 use std::ffi::OsStr;
+use std::io;
 use std::process::Command;
 
 /// A command without the variables with which `cargo run` describes the package xtask. The build script of `ring` watches
@@ -21,6 +22,14 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
 /// The cargo that started xtask.
 pub fn cargo() -> Command {
     command(std::env::var_os("CARGO").unwrap_or("cargo".into()))
+}
+
+/// Runs a command; any exit code but 0 is an error.
+pub fn succeed(command: &mut Command) -> io::Result<()> {
+    match command.status()? {
+        status if status.success() => Ok(()),
+        status => Err(io::Error::other(format!("{}: {status}", command.get_program().display()))),
+    }
 }
 
 #[cfg(test)]

@@ -2,10 +2,9 @@
 //!
 //! - `tidy`: rules about imports, I/O, words, file headers, unused files
 //! - `shape`: sizes, import cycles and panics, each with a limit
-//! - `docs`: pages that are generated from tables in the code
+//! - `docs` and `schemas`: run by the program of `crates/dev/formats`
 //! - `fuzz`: the targets of `fuzz/`, built and run
 //! - `planted`: bugs put into a copy, which the tests must find
-//! - `schemas`: our message definitions against those inside Kafka's jars
 //! - `bench`: the benchmark of `crates/dev/bench`, with the builds that it needs
 //! - `package`: a release archive, a Debian package and a wheel
 //! - `ci`: all of these, the tests, and the suites under `interop/`
@@ -13,14 +12,13 @@
 mod bench;
 mod child;
 mod ci;
-mod docs;
+mod formats;
 mod fuzz;
 mod manifest;
 mod modules;
 mod package;
 mod planted;
 mod repo;
-mod schemas;
 mod shape;
 mod source;
 mod tidy;
@@ -35,7 +33,7 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   ci --plan                print the steps that this would run
   ci --all | --list | STEP ...
                            run all steps, print them, or run the steps named
-  tidy                     rules about imports, I/O, words, file headers, unused files, generated pages
+  tidy                     rules about imports, I/O, words, file headers, unused files
   docs                     write the pages under docs/ that are generated from tables in the code
   shape                    sizes, import cycles and panics; fails when one exceeds its limit
   shape --write            set the limits to the present values
@@ -61,14 +59,12 @@ fn main() -> ExitCode {
     let repo = repo::Repo::open();
     let findings = match arguments[..] {
         ["tidy"] => tidy::run(&repo),
-        ["docs"] => docs::write(&repo),
+        ["docs"] | ["schemas"] | ["schemas", "--self-test"] => formats::run(&repo, &arguments),
         ["shape"] | ["shape", "--sources"] => shape::run(&repo),
         ["shape", "--write"] => shape::write(&repo),
         ["shape", "--cycles"] => shape::cycles(&repo),
         ["fuzz", ref arguments @ ..] => fuzz::run(&repo, arguments),
         ["planted", ref names @ ..] => planted::run(&repo, names),
-        ["schemas"] => schemas::run(&repo),
-        ["schemas", "--self-test"] => schemas::self_test(),
         ["bench", ref options @ ..] => bench::run(&repo, options),
         ["package", ref arguments @ ..] => package::run(&repo, arguments),
         ["ci"] => ci::run_chosen(&repo),

@@ -4,7 +4,7 @@ use super::needs::Need;
 use super::steps::{Run, Step};
 use super::suites::GROUPS;
 use super::{properties, seeds};
-use crate::{bench, fuzz, package, planted, schemas, shape, tidy};
+use crate::{bench, formats, fuzz, package, planted, shape, tidy};
 
 /// The steps that every run has.
 pub const FIXED: [&str; 11] =
@@ -279,8 +279,8 @@ const BEFORE_SUITES: &[Step] = &[
         meaning: "message definitions against Kafka's jars",
         needs: &[Need::Java, Need::Maven],
         seconds: 4,
-        covers: &["crates/common/wire", "crates/broker/metadata/src/records", "crates/dev/xtask/src/schemas"],
-        run: Run::Check(schemas::run),
+        covers: &["crates/common/wire", "crates/broker/metadata/src/records", "crates/dev/formats"],
+        run: Run::Check(|repo| formats::run(repo, &["schemas"])),
     },
 ];
 

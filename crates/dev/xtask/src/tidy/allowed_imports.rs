@@ -396,5 +396,6 @@ pub const CRATES: &[Entry] = &[
     with_io("debezium-judge", &["base", "connect-api"]),
     // The minimal broker validates batches, and the clients build them.
     with_io("bench", &["system", "records"]),
-    with_io("xtask", &["base", "wire", "config", "settings", "metadata", "coordinator", "raft"]),
+    with_io("formats", &["base", "wire", "config", "settings", "metadata", "coordinator", "raft"]),
+    with_io("xtask", &[]),
 ];

@@ -16,7 +16,7 @@ use crate::source::{self, Scope, Source, ends_with, line};
 const EXCEPTION: &str = "// Debug format: ";
 
 /// Crates that are not shipped or belong to other programs, with those whose names continue after a hyphen.
-const OTHER_CRATES: [&str; 6] = ["bench", "connect", "sim", "streams", "testing", "xtask"];
+const OTHER_CRATES: [&str; 7] = ["bench", "connect", "formats", "sim", "streams", "testing", "xtask"];
 
 /// Macros whose arguments are formatted for people, or for strings that may be shown to them.
 const FORMATTING_MACROS: [&str; 8] =

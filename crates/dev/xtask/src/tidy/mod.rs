@@ -13,7 +13,6 @@ mod tuples;
 mod words;
 
 use crate::Findings;
-use crate::docs;
 use crate::modules;
 use crate::repo::Repo;
 use crate::source::Scope;
@@ -24,7 +23,6 @@ pub fn run(repo: &Repo) -> Findings {
     findings.extend(files::check_texts(repo));
     findings.extend(words::check_texts(repo));
     findings.extend(profiles::check(repo));
-    findings.extend(docs::check(repo));
     findings.extend(features::check(repo));
     for package in repo.crates() {
         let modules = modules::of_crate(repo, &package, Scope::WithTests);

@@ -7,7 +7,6 @@ mod klamm;
 mod planted;
 
 use crate::Findings;
-use crate::repo::Repo;
 use definition::{Definition, Extent};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -19,8 +18,8 @@ const NOT_OURS: [(&str, &str); 2] = [
 ];
 
 /// Fetches Kafka's jars if need be and compares every property of every field.
-pub fn run(repo: &Repo) -> Findings {
-    let jars = match fetch(repo) {
+pub fn run(root: &Path) -> Findings {
+    let jars = match fetch(root) {
         Ok(jars) => jars,
         Err(finding) => return vec![finding],
     };
@@ -69,8 +68,8 @@ fn report_plants(kafka: &[Definition], klamm: &[Definition]) -> Findings {
 }
 
 /// The folder with Kafka's jars and the definitions out of them.
-fn fetch(repo: &Repo) -> Result<PathBuf, String> {
-    let script = repo.root.join("interop/protocol/golden/fetch.sh");
+fn fetch(root: &Path) -> Result<PathBuf, String> {
+    let script = root.join("interop/protocol/golden/fetch.sh");
     let output = Command::new(&script).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
     let output = output.map_err(|e| format!("schemas: {}: {e}", script.display()))?;
     if !output.status.success() {

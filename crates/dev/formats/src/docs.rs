@@ -1,8 +1,8 @@
 //! Pages that are written from tables in the code, so that they cannot say something else.
 
 use crate::Findings;
-use crate::repo::Repo;
 use klamm_config::definition::{Bounds, Status};
+use std::path::Path;
 
 /// Each file with its text.
 fn pages() -> [(&'static str, String); 2] {
@@ -10,19 +10,9 @@ fn pages() -> [(&'static str, String); 2] {
 }
 
 /// Writes the pages.
-pub fn write(repo: &Repo) -> Findings {
-    let write = |(file, text)| Some(format!("{file}: {}", std::fs::write(repo.root.join(file), text).err()?));
+pub fn write(root: &Path) -> Findings {
+    let write = |(file, text)| Some(format!("{file}: {}", std::fs::write(root.join(file), text).err()?));
     pages().into_iter().filter_map(write).collect()
-}
-
-/// Finds pages that no longer say what the tables say.
-pub fn check(repo: &Repo) -> Findings {
-    let check = |(file, wanted)| match std::fs::read_to_string(repo.root.join(file)) {
-        Ok(text) if text == wanted => None,
-        Ok(_) => Some(format!("{file} differs from the table of settings; run cargo xtask docs")),
-        Err(error) => Some(format!("{file}: {error}")),
-    };
-    pages().into_iter().filter_map(check).collect()
 }
 
 /// What the Helm chart needs to refuse a wrong name or value.
@@ -67,4 +57,16 @@ fn settings() -> String {
         klamm_settings::docs::working_settings(),
         klamm_settings::docs::settings_by_status(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_generated_pages_are_current() {
+        for (file, wanted) in super::pages() {
+            let text = std::fs::read_to_string(crate::root().join(file)).unwrap();
+            // `assert_eq!` would print both pages.
+            assert!(text == wanted, "{file} differs from the table of settings; run cargo xtask docs");
+        }
+    }
 }
