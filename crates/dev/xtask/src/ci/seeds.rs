@@ -5,7 +5,7 @@ use crate::repo::Repo;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-/// Time after which no further seeds begin, including that of the build.
+/// Time after which no further seeds begin. It counts from the end of the first batch, which may include a long build.
 const DURATION: Duration = Duration::from_secs(150);
 /// Number of seeds that each test gets at a time.
 const BATCH: u64 = 20;
@@ -14,9 +14,9 @@ const BATCH: u64 = 20;
 pub fn run(repo: &Repo) -> Findings {
     let first = super::day::seed(&repo.root);
     let mut next = first;
-    let start = Instant::now();
+    let mut start: Option<Instant> = None;
     println!("seeds from {first} on");
-    while start.elapsed() < DURATION {
+    while start.is_none_or(|start| start.elapsed() < DURATION) {
         let seeds = format!("{next}-{}", next + BATCH - 1);
         if let Err(why) = run_tests(repo, &seeds) {
             return vec![format!(
@@ -25,6 +25,7 @@ pub fn run(repo: &Repo) -> Findings {
             )];
         }
         next += BATCH;
+        start.get_or_insert_with(Instant::now);
     }
     println!("{} seeds in each test", next - first);
     Findings::new()
