@@ -2,7 +2,7 @@
 
 use crate::Findings;
 use crate::child::succeed;
-use crate::repo::Repo;
+use crate::repo::{Repo, SUITE_PROFILE};
 use std::io;
 use std::process::{Command, Stdio};
 
@@ -24,8 +24,9 @@ fn measure(repo: &Repo, options: &[&str]) -> io::Result<()> {
         // Help needs neither the optimised build nor a binary to measure.
         return succeed(cargo().args(["run", "--quiet", "--package", "klamm-bench", "--", "--help"]));
     }
-    // Continuous integration has a release build already; published figures are those of the profile that is shipped.
-    let profile = if options.contains(&"--ci") || options.contains(&"--counts") { "release" } else { "dist" };
+    // Continuous integration has a build already; published figures are those of the profile that is shipped.
+    let is_check = options.contains(&"--ci") || options.contains(&"--counts");
+    let profile = if is_check { SUITE_PROFILE } else { "dist" };
     let mut bench = cargo();
     bench.args(["run", "--profile", profile, "--quiet", "--package", "klamm-bench", "--"]);
     for option in options {

@@ -5,6 +5,7 @@
 //! - `docs` and `schemas`: run by the program of `crates/dev/formats`
 //! - `fuzz`: the targets of `fuzz/`, built and run
 //! - `planted`: bugs put into a copy, which the tests must find
+//! - `properties` and `seeds`: randomized tests and simulations, with other cases each day
 //! - `bench`: the benchmark of `crates/dev/bench`, with the builds that it needs
 //! - `package`: a release archive, a Debian package and a wheel
 //! - `ci`: all of these, the tests, and the suites under `interop/`
@@ -29,10 +30,11 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask COMMAND
 
-  ci                       run the basic checks, what recent commits can affect, and other steps, in 60 minutes
+  ci                       run the fixed steps and the part that has waited longest, in about 80 minutes
   ci --plan                print the steps that this would run
-  ci --all | --list | STEP ...
-                           run all steps, print them, or run the steps named
+  ci --status              print the last commit at which each step passed, the oldest first
+  ci --all | --list | NAME ...
+                           run all steps, print them by group, or run the steps and groups named
   tidy                     rules about imports, I/O, words, file headers, unused files
   docs                     write the pages under docs/ that are generated from tables in the code
   shape                    sizes, import cycles and panics; fails when one exceeds its limit
@@ -42,6 +44,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                            run every parser on generated input, for a minute in all or as given;
                            --debug builds faster, without optimisation
   planted [NAME ...]       put bugs into a copy; each must be found by the test that it names
+  properties               run the randomized tests with more cases, on the seed of the last commit's day
+  seeds                    run the simulator with optimisation, on the seeds of the last commit's day
   schemas [--self-test]    compare the message definitions with those of Kafka 4.4.0
   bench [OPTION ...]       compare Klamm with a minimal broker and with Kafka; --help lists the options
   package [PROFILE | --programs DIR] [--target TARGET] [--output NEW_DIR]
@@ -67,11 +71,9 @@ fn main() -> ExitCode {
         ["planted", ref names @ ..] => planted::run(&repo, names),
         ["bench", ref options @ ..] => bench::run(&repo, options),
         ["package", ref arguments @ ..] => package::run(&repo, arguments),
-        ["ci"] => ci::run_chosen(&repo),
-        ["ci", "--all"] => ci::run_all(&repo),
-        ["ci", "--plan"] => ci::print_chosen(&repo),
-        ["ci", "--list"] => ci::list(),
-        ["ci", ref steps @ ..] => ci::run_named(&repo, steps),
+        ["properties"] => ci::properties::run(&repo),
+        ["seeds"] => ci::seeds::run(&repo),
+        ["ci", ref arguments @ ..] => ci::run(&repo, arguments),
         ["--help" | "-h" | "help"] => {
             // A reader such as `head` may close the pipe early.
             let _ = writeln!(std::io::stdout(), "{USAGE}");

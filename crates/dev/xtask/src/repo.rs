@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 /// Folders without source files: builds, version control, downloads of the suites.
 const SKIPPED: [&str; 5] = ["target", ".git", ".work", "node_modules", "__pycache__"];
 
+/// The cargo profile of the program that continuous integration builds, tests with the suites, measures and packs.
+pub const SUITE_PROFILE: &str = "release";
+
 /// One line for each problem that a command found.
 pub type Findings = Vec<String>;
 

@@ -1,7 +1,10 @@
 //! Programs that steps need. Missing ones are installed if this runs as root on Debian, and reported otherwise.
 
+use super::process;
+use crate::repo::{Repo, SUITE_PROFILE};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::time::Instant;
 
 /// A program that must be installed, or a build that must exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +32,7 @@ pub enum Need {
     Fakeroot,
     /// A C compiler and an emulator for Linux on arm64.
     Arm64,
-    /// The release build of this checkout.
+    /// The program that the step `build` makes.
     Klamm,
 }
 
@@ -37,23 +40,24 @@ pub enum Need {
 const KERBEROS: &[&str] =
     &["krb5-kdc", "krb5-admin-server", "krb5-user", "libkrb5-dev", "libsasl2-modules-gssapi-mit"];
 
-/// Installs what is missing, or returns the name of what cannot be installed.
-pub fn satisfy(needs: &[Need]) -> Result<(), String> {
-    needs.iter().try_for_each(|need| need.satisfy())
+/// Installs what is missing, or returns the name of what cannot be installed until `stop_at`.
+pub fn satisfy(needs: &[Need], stop_at: Instant) -> Result<(), String> {
+    needs.iter().try_for_each(|need| need.satisfy(stop_at))
 }
 
 impl Need {
-    fn satisfy(self) -> Result<(), String> {
+    fn satisfy(self, stop_at: Instant) -> Result<(), String> {
         if self.is_there() {
             return Ok(());
         }
         let attempt = self.installer().filter(|(program, _)| *program != "apt-get" || can_install());
         if let Some((program, arguments)) = attempt {
             println!("   {program} {}", arguments.join(" "));
+            // The results are ignored, because the check below shows whether the installation has worked.
             if program == "apt-get" {
-                run("apt-get", &["update", "-qq"]);
+                let _ = process::run(&mut quiet("apt-get", &["update", "-qq"]), stop_at);
             }
-            run(program, &arguments);
+            let _ = process::run(&mut quiet(program, &arguments), stop_at);
         }
         if self.is_there() { Ok(()) } else { Err(format!("{} is missing", self.name())) }
     }
@@ -76,7 +80,7 @@ impl Need {
             Need::Valgrind => "Valgrind",
             Need::Fakeroot => "fakeroot",
             Need::Arm64 => "gcc or qemu-user for arm64",
-            Need::Klamm => "the release build of klamm",
+            Need::Klamm => "the build of klamm",
         }
     }
 
@@ -104,7 +108,7 @@ impl Need {
                 ["aarch64-linux-gnu-gcc", "qemu-aarch64"].iter().all(|program| run(program, &["--version"]))
             }
             Need::Fakeroot => run("fakeroot", &["--version"]),
-            Need::Klamm => crate::repo::Repo::open().klamm_binary("release").is_file(),
+            Need::Klamm => Repo::open().klamm_binary(SUITE_PROFILE).is_file(),
         }
     }
 
@@ -141,8 +145,12 @@ fn can_install() -> bool {
 
 /// Runs a program without showing its output; true if it succeeded.
 fn run(program: &str, arguments: &[&str]) -> bool {
+    quiet(program, arguments).status().is_ok_and(|status| status.success())
+}
+
+fn quiet(program: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(arguments).env("DEBIAN_FRONTEND", "noninteractive");
-    let status = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
-    status.is_ok_and(|status| status.success())
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command
 }

@@ -1,53 +1,32 @@
-//! What a step is and how it runs.
+//! What a step is, and the command that it runs.
 
+use super::group::Group;
 use super::needs::Need;
-use crate::Findings;
-use crate::repo::Repo;
-use std::fs::File;
-use std::process::{Command, Stdio};
+use crate::child;
+use crate::repo::{Repo, SUITE_PROFILE};
+use std::path::Path;
+use std::process::Command;
 
 /// One check of continuous integration: a row of the table of steps.
 #[derive(Clone, Copy)]
 pub struct Step {
     pub name: &'static str,
     pub meaning: &'static str,
+    pub group: Group,
     pub needs: &'static [Need],
-    /// Usual duration on two cores.
-    pub seconds: u32,
-    /// Folders whose changes the step can fail on. Those that nearly all steps depend on, such as `crates/common/wire`, are listed
-    /// only where a change is tested best.
-    pub covers: &'static [&'static str],
+    /// Estimated duration on two cores, with the builds that only this step needs. The plan prefers a recorded duration.
+    pub seconds: u64,
     pub run: Run,
 }
 
-/// A step of this run.
-pub struct Planned {
-    pub step: Step,
-    pub reason: Reason,
-}
-
-/// Why a step runs, from the strongest reason to the weakest.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
-    /// It runs for every commit, or was asked for.
-    Always,
-    /// It covers a changed file.
-    Changed,
-    /// Time was left.
-    Spare,
-    /// It covers a changed file, but there is no time for it. It is only reported.
-    DoesNotFit,
-}
-
-/// What a step runs.
+/// What a step runs. A command line begins with `cargo`, `xtask` or a script of the repository. Even this program's checks
+/// are processes of their own, so that they can be measured and stopped.
 #[derive(Clone, Copy)]
 pub enum Run {
-    /// Cargo with these arguments.
-    Cargo(&'static [&'static str]),
-    /// A script of the repository that takes no arguments.
-    Script(&'static str),
-    /// A part of this program.
-    Check(fn(&Repo) -> Findings),
+    /// A command line that needs all cores, fixed ports or a quiet machine.
+    Alone(&'static [&'static str]),
+    /// A command line that uses at most one core, so that another step can run at the same time.
+    Light(&'static [&'static str]),
     /// The `run.sh` of a folder in `interop/`. It uses its own broker and data, so that other suites can run at the same time.
     Suite { folder: &'static str, arguments: &'static [&'static str], variables: Variables },
 }
@@ -55,34 +34,12 @@ pub enum Run {
 /// Variables of a suite's environment.
 pub type Variables = &'static [(&'static str, &'static str)];
 
-/// Result of a step.
-pub enum Outcome {
-    Passed,
-    Skipped(String),
-    /// Skipped in continuous integration too, because no installation would help.
-    Forbidden(String),
-    /// Not begun, because the run would exceed its time limit.
-    NoTime,
-    Failed(String),
-}
-
-/// Destination of a step's output.
-pub enum Output {
-    /// The output of this program.
-    Shown,
-    Kept(File),
-}
-
-/// A suite that runs longer is stopped together with its processes.
-const SUITE_LIMIT: &str = "20m";
-/// Exit code of `timeout` in this case.
-const TIMED_OUT: i32 = 124;
-/// Exit code of a suite that cannot run here; the last line of its output is the reason.
-const CANNOT_RUN: i32 = 77;
-/// Exit code of a suite that needs what the kernel or the container forbids.
-const FORBIDDEN: i32 = 69;
-
 impl Step {
+    /// Whether this name on the command line selects the step.
+    pub fn is_called(&self, name: &str) -> bool {
+        name == self.name || name == self.group.name()
+    }
+
     /// The folder in `interop/` of a suite.
     pub fn suite(&self) -> Option<&'static str> {
         match self.run {
@@ -91,70 +48,32 @@ impl Step {
         }
     }
 
-    pub fn run(&self, repo: &Repo, output: &Output) -> Outcome {
+    /// Slow suites run alone too, because they compile or measure.
+    pub fn runs_alone(&self) -> bool {
+        matches!(self.run, Run::Alone(_)) || self.group == Group::Slow
+    }
+
+    /// `xtask` is the path of this program.
+    pub fn command(&self, repo: &Repo, xtask: &Path) -> Command {
+        let mut command;
         match self.run {
-            Run::Cargo(arguments) => {
-                let mut command = crate::child::cargo();
-                run_command(command.args(arguments), repo, output)
-            }
-            Run::Script(path) => run_command(&mut crate::child::command(repo.root.join(path)), repo, output),
-            Run::Check(check) => {
-                let findings = check(repo);
-                findings.iter().for_each(|finding| eprintln!("{finding}"));
-                // The summary names one, because the beginning of a long output may be cut off.
-                match &findings[..] {
-                    [] => Outcome::Passed,
-                    [only] => Outcome::Failed(only.clone()),
-                    [first, others @ ..] => Outcome::Failed(format!("{first}, and {} more", others.len())),
-                }
+            Run::Alone(line) | Run::Light(line) => {
+                command = match line[0] {
+                    "cargo" => child::cargo(),
+                    "xtask" => child::command(xtask),
+                    script => child::command(repo.root.join(script)),
+                };
+                command.args(&line[1..]);
             }
             Run::Suite { folder, arguments, variables } => {
-                let script = repo.root.join("interop").join(folder).join("run.sh");
-                let mut command = crate::child::command("timeout");
-                command.args(["--kill-after=10s", SUITE_LIMIT]).arg(script).args(arguments);
-                command.env("KLAMM_BIN", repo.klamm_binary("release")).envs(variables.iter().copied());
+                command = child::command(repo.root.join("interop").join(folder).join("run.sh"));
+                command.args(arguments).envs(variables.iter().copied());
+                command.env("KLAMM_BIN", repo.klamm_binary(SUITE_PROFILE));
                 // Otherwise what it printed before an error would follow the error.
                 command.env("PYTHONUNBUFFERED", "1");
-                run_command(&mut command, repo, output)
             }
         }
-    }
-}
-
-fn run_command(command: &mut Command, repo: &Repo, output: &Output) -> Outcome {
-    if let Output::Kept(file) = output {
-        match (file.try_clone(), file.try_clone()) {
-            (Ok(out), Ok(err)) => command.stdout(out).stderr(err),
-            (Err(error), _) | (_, Err(error)) => return Outcome::Failed(format!("no output: {error}")),
-        };
-    }
-    match command.current_dir(&repo.root).stdin(Stdio::null()).status() {
-        Ok(status) if status.success() => Outcome::Passed,
-        Ok(status) => match status.code() {
-            Some(CANNOT_RUN) => Outcome::Skipped("cannot run here, see above".into()),
-            Some(FORBIDDEN) => Outcome::Forbidden("not allowed on this machine, see above".into()),
-            Some(TIMED_OUT) => Outcome::Failed(format!("stopped after {SUITE_LIMIT}")),
-            _ => Outcome::Failed(status.to_string()),
-        },
-        Err(e) => Outcome::Failed(format!("{}: {e}", command.get_program().display())),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_exit_code_decides_the_outcome() {
-        let repo = Repo::open();
-        let run = |script: &str| run_command(Command::new("sh").args(["-c", script]), &repo, &Output::Shown);
-        assert!(matches!(run("! read line"), Outcome::Passed), "no standard input");
-        assert!(matches!(run("exit 77"), Outcome::Skipped(_)));
-        assert!(matches!(run("exit 69"), Outcome::Forbidden(_)));
-        assert!(matches!(run("exit 1"), Outcome::Failed(_)));
-        assert!(matches!(
-            run_command(&mut Command::new("/no/such/program"), &repo, &Output::Shown),
-            Outcome::Failed(_)
-        ));
+        command.current_dir(&repo.root);
+        command
     }
 }

@@ -1,94 +1,82 @@
-//! The table of steps.
+//! The table of steps. Each row names its group, so no step can be missing from the rotation.
 
+use super::group::Group;
 use super::needs::Need;
 use super::steps::{Run, Step};
-use super::suites::GROUPS;
-use super::{properties, seeds};
-use crate::{bench, formats, fuzz, package, planted, shape, tidy};
+use super::suites::FOLDERS;
+use crate::repo::SUITE_PROFILE;
 
-/// The steps that every run has.
-pub const FIXED: [&str; 11] =
-    ["fmt", "tidy", "shape", "deny", "clippy", "lint", "links", "test", "build", "counts", "manual"];
+/// The step that builds the program for [`Need::Klamm`].
+pub const BUILD: &str = "build";
 
-/// The suites that every run has too, because they show that no data is lost and that responses are Kafka's.
-pub const DATA_SAFETY: [&str; 9] = [
-    "kill9",
-    "power",
-    "faults",
-    "logdirs",
-    "history",
-    "exactlyonce",
-    "golden",
-    "answers",
-    "client-histories",
-];
-
-/// Steps that never fill spare time, because they take long or their figures are not judged.
-pub const NEVER_SPARE: [&str; 17] = [
-    "client-histories-return",
-    "health",
-    "link-sources",
-    "link-move",
-    "link-kills",
-    "release",
-    "chart",
-    "macos",
-    "arm64",
-    "portable",
-    "planted",
-    "fuzz",
-    "bench",
-    "clientbench",
-    "connect-bench",
-    "link-bench",
-    "streams-bench",
-];
-
-/// All steps in their order.
+/// All steps. Within a group they run in this order, see [`super::rotation::rank`].
 pub fn all() -> Vec<Step> {
-    [BEFORE_SUITES, &GROUPS.concat()].concat()
+    [BEFORE_SUITES, &FOLDERS.concat()].concat()
 }
 
+#[cfg(test)]
+pub fn step(name: &str) -> Step {
+    all().into_iter().find(|step| step.name == name).unwrap()
+}
+
+/// The light steps are next to each other, because only neighbours share the lanes.
 const BEFORE_SUITES: &[Step] = &[
     Step {
         name: "fmt",
         meaning: "formatting",
+        group: Group::Fixed,
         needs: &[Need::Rustfmt],
-        seconds: 12,
-        covers: &[],
-        run: Run::Cargo(&["fmt", "--all", "--check"]),
+        seconds: 15,
+        run: Run::Light(&["cargo", "fmt", "--all", "--check"]),
     },
     Step {
         name: "tidy",
         meaning: "rules about imports, files and words",
+        group: Group::Fixed,
         needs: &[],
-        seconds: 10,
-        covers: &[],
-        run: Run::Check(tidy::run),
+        seconds: 50,
+        run: Run::Light(&["xtask", "tidy"]),
     },
     Step {
         name: "shape",
         meaning: "sizes, import cycles and panics",
+        group: Group::Fixed,
         needs: &[],
-        seconds: 15,
-        covers: &[],
-        run: Run::Check(shape::run),
+        seconds: 30,
+        run: Run::Light(&["xtask", "shape"]),
     },
     Step {
         name: "deny",
         meaning: "licences, duplicate versions and advisories of the dependencies",
+        group: Group::Fixed,
         needs: &[],
         seconds: 20,
-        covers: &[],
-        run: Run::Script(".ci/deny"),
+        run: Run::Light(&[".ci/deny"]),
+    },
+    Step {
+        name: "lint",
+        meaning: "shell scripts, Python and the console's JavaScript",
+        group: Group::Fixed,
+        needs: &[Need::Python, Need::Shellcheck, Need::Node],
+        seconds: 105,
+        run: Run::Light(&[".ci/lint"]),
+    },
+    Step {
+        name: "links",
+        meaning: "the site builds, and all links work there and in the repository",
+        group: Group::Fixed,
+        needs: &[Need::Python],
+        seconds: 20,
+        run: Run::Light(&[".ci/links"]),
     },
     Step {
         name: "clippy",
         meaning: "lints, warnings included",
+        group: Group::Fixed,
         needs: &[Need::Clippy],
-        seconds: 190,
-        covers: &[],
-        run: Run::Cargo(&[
+        seconds: 420,
+        run: Run::Alone(&[
+            "cargo",
             "clippy",
             "--workspace",
             "--all-targets",
@@ -100,187 +88,108 @@ const BEFORE_SUITES: &[Step] = &[
         ]),
     },
     Step {
-        name: "lint",
-        meaning: "shell scripts, Python and the console's JavaScript",
-        needs: &[Need::Python, Need::Shellcheck, Need::Node],
-        seconds: 50,
-        covers: &[],
-        run: Run::Script(".ci/lint"),
-    },
-    Step {
-        name: "links",
-        meaning: "the site builds, and all links work there and in the repository",
-        needs: &[Need::Python],
-        seconds: 20,
-        covers: &[],
-        run: Run::Script(".ci/links"),
-    },
-    Step {
         name: "test",
         meaning: "every test of the workspace",
+        group: Group::Fixed,
         needs: &[],
-        seconds: 900,
-        covers: &[],
-        run: Run::Cargo(&["test", "--workspace", "--quiet"]),
+        seconds: 1200,
+        run: Run::Alone(&["cargo", "test", "--workspace", "--quiet"]),
     },
     Step {
-        name: "properties",
-        meaning: "property tests with more cases and the seed of the commit's day",
+        name: BUILD,
+        meaning: "the program that the suites test",
+        group: Group::Fixed,
         needs: &[],
-        seconds: 300,
-        covers: &[
-            "crates/client/core",
-            "crates/connect/converters",
-            "crates/connect/transforms",
-            "crates/broker/coordinator",
-            "crates/broker/node",
-            "crates/broker/raft",
-            "crates/dev/sim",
-            "crates/broker/log",
-            "crates/broker/metadata",
-            "crates/common/records",
-            "crates/common/schema",
-            "crates/common/security",
-            "crates/dev/testing",
-        ],
-        run: Run::Check(properties::run),
-    },
-    Step {
-        name: "planted",
-        meaning: "planted bugs are found by the tests",
-        needs: &[],
-        seconds: 1500,
-        covers: &["crates/dev/xtask/src/planted"],
-        run: Run::Check(|repo| planted::run(repo, &[])),
-    },
-    Step {
-        name: "fuzz",
-        meaning: "every parser on generated input",
-        needs: &[Need::Cxx],
         seconds: 600,
-        covers: &[
-            "fuzz",
-            "crates/common/base",
-            "crates/common/wire-derive",
-            "crates/common/records",
-            "crates/common/java",
-            "crates/io/http",
-            "crates/io/object-store/src/credentials",
-            "crates/io/object-store/src/bucket",
-            "crates/io/object-store/src/xml.rs",
-            "crates/io/time",
-            "crates/io/transport/src/stores",
-            "crates/io/transport/src/x509",
-            "crates/client/core/src/group/assignor",
-            "crates/client/core/src/group/consumer_protocol.rs",
-            "crates/broker/log/src/format",
-            "crates/broker/tiered",
-            "crates/admin/record-operations/src/content",
-            "crates/admin/record-operations/src/files",
-            "crates/services/registry/src/api",
-            "crates/services/registry/src/subjects",
-            "crates/connect/converters",
-            "crates/connect/transforms",
-            "crates/connect/runtime/src/offsets",
-            "crates/connect/worker/src/configs",
-            "crates/connect/worker/src/group/protocol.rs",
-            "crates/connect/worker/src/statuses",
-            "crates/connect/connectors/basic/src/file/lines.rs",
-            "crates/connect/connectors/basic/src/search/outcome.rs",
-            "crates/connect/connectors/basic/src/sse/parser.rs",
-            "crates/connect/connectors/debezium-postgres/src/events",
-            "crates/connect/connectors/debezium-postgres/src/stream",
-            "crates/connect/connectors/debezium-postgres/src/types",
-            "crates/connect/connectors/mirror/src/formats.rs",
-            "crates/connect/connectors/postgres/src/connection",
-            "crates/connect/connectors/s3/src/container.rs",
-            "crates/streams/src/dsl/joins",
-            "crates/streams/src/dsl/table/changed.rs",
-            "crates/streams/src/dsl/table/foreign",
-            "crates/streams/src/dsl/windows/keys.rs",
-            "crates/streams/state/src/disk",
-            "crates/streams/task/src/metadata.rs",
-            "crates/dev/xtask/src/fuzz.rs",
-        ],
-        run: Run::Check(|repo| fuzz::run(repo, &["--debug", "--seconds", "150", "--seed", "1"])),
-    },
-    Step {
-        name: "build",
-        meaning: "the release build for the suites",
-        needs: &[],
-        seconds: 420,
-        covers: &[],
-        run: Run::Cargo(&["build", "--release"]),
-    },
-    Step {
-        name: "seeds",
-        meaning: "simulated nodes and clusters on the seeds of the commit's day",
-        needs: &[],
-        seconds: 150,
-        covers: &[
-            "crates/dev/sim",
-            "crates/broker/raft",
-            "crates/broker/replica",
-            "crates/broker/log",
-            "crates/broker/node/src/replication",
-        ],
-        run: Run::Check(seeds::run),
-    },
-    Step {
-        name: "bench",
-        meaning: "processor time compared with a minimal broker",
-        needs: &[Need::Klamm],
-        seconds: 37,
-        covers: &["crates/dev/bench", "crates/broker/server", "crates/dev/xtask/src/bench.rs"],
-        run: Run::Check(|repo| bench::run(repo, &["--ci"])),
+        run: Run::Alone(&["cargo", "build", "--profile", SUITE_PROFILE]),
     },
     Step {
         name: "counts",
         meaning: "instructions, system calls and allocations for each request",
+        group: Group::Fixed,
         needs: &[Need::Klamm, Need::Valgrind],
-        seconds: 60,
-        covers: &["crates/dev/bench"],
-        run: Run::Check(|repo| bench::run(repo, &["--counts"])),
+        seconds: 70,
+        run: Run::Alone(&["xtask", "bench", "--counts"]),
     },
     Step {
-        name: "package",
-        meaning: "the release build of klamm-connect, an archive, a Debian package and a wheel",
-        needs: &[Need::Python, Need::Klamm],
-        seconds: 110,
-        covers: &["packaging", "crates/admin/cli", "src/links", "crates/dev/xtask/src/package"],
-        run: Run::Check(|repo| package::run(repo, &["release"])),
-    },
-    Step {
-        name: "client",
-        meaning: "features, documentation and package of the Rust client",
-        needs: &[Need::Clippy],
-        seconds: 180,
-        covers: &["crates/client", "packaging/client.sh"],
-        run: Run::Script("packaging/client.sh"),
-    },
-    Step {
-        name: "install",
-        meaning: "every way to install, each into an empty folder",
-        needs: &[Need::Klamm],
-        seconds: 300,
-        covers: &["packaging", "src", "Cargo.toml", "Cargo.lock", "crates/dev/xtask/src/package"],
-        run: Run::Script("packaging/try.sh"),
+        name: "properties",
+        meaning: "property tests with more cases and the seed of the commit's day",
+        group: Group::Brokers,
+        needs: &[],
+        seconds: 400,
+        run: Run::Alone(&["xtask", "properties"]),
     },
     Step {
         name: "example",
         meaning: "three brokers, of which one stops",
+        group: Group::Brokers,
         needs: &[Need::Klamm],
         seconds: 9,
-        covers: &["examples/three_brokers"],
-        run: Run::Script("examples/three_brokers/run.sh"),
+        run: Run::Alone(&["examples/three_brokers/run.sh"]),
     },
     Step {
         name: "schemas",
         meaning: "message definitions against Kafka's jars",
+        group: Group::Brokers,
         needs: &[Need::Java, Need::Maven],
         seconds: 4,
-        covers: &["crates/common/wire", "crates/broker/metadata/src/records", "crates/dev/formats"],
-        run: Run::Check(|repo| formats::run(repo, &["schemas"])),
+        run: Run::Light(&["xtask", "schemas"]),
+    },
+    Step {
+        name: "bench",
+        meaning: "processor time compared with a minimal broker",
+        group: Group::Slow,
+        needs: &[Need::Klamm],
+        seconds: 37,
+        run: Run::Alone(&["xtask", "bench", "--ci"]),
+    },
+    Step {
+        name: "seeds",
+        meaning: "simulated nodes and clusters on the seeds of the commit's day",
+        group: Group::Slow,
+        needs: &[],
+        seconds: 750,
+        run: Run::Alone(&["xtask", "seeds"]),
+    },
+    Step {
+        name: "planted",
+        meaning: "planted bugs are found by the tests",
+        group: Group::Slow,
+        needs: &[],
+        seconds: 1500,
+        run: Run::Alone(&["xtask", "planted"]),
+    },
+    Step {
+        name: "fuzz",
+        meaning: "every parser on generated input",
+        group: Group::Slow,
+        needs: &[Need::Cxx],
+        seconds: 600,
+        run: Run::Alone(&["xtask", "fuzz", "--debug", "--seconds", "150", "--seed", "1"]),
+    },
+    Step {
+        name: "package",
+        meaning: "the release build of klamm-connect, an archive, a Debian package and a wheel",
+        group: Group::Slow,
+        needs: &[Need::Python, Need::Klamm],
+        seconds: 600,
+        run: Run::Alone(&["xtask", "package", SUITE_PROFILE]),
+    },
+    Step {
+        name: "client",
+        meaning: "features, documentation and package of the Rust client",
+        group: Group::Slow,
+        needs: &[Need::Clippy],
+        seconds: 180,
+        run: Run::Alone(&["packaging/client.sh"]),
+    },
+    Step {
+        name: "install",
+        meaning: "every way to install, each into an empty folder",
+        group: Group::Slow,
+        needs: &[Need::Klamm],
+        seconds: 600,
+        run: Run::Alone(&["packaging/try.sh"]),
     },
 ];
 
@@ -305,33 +214,21 @@ mod tests {
         assert_eq!(suites.collect::<BTreeSet<_>>(), steps);
     }
 
-    /// The steps that always run test every crate, and do not count. Only they test `xtask`.
     #[test]
-    fn a_step_covers_every_source_file_of_every_crate() {
-        let (repo, steps) = (Repo::open(), all());
-        for package in repo.crates().iter().filter(|package| package.name != "xtask") {
-            let sources = package.folder.join("src");
-            for file in repo.files.iter().filter(|file| file.starts_with(&sources)) {
-                let mut folders = steps.iter().flat_map(|step| step.covers);
-                assert!(folders.any(|folder| file.starts_with(folder)), "no step covers {}", file.display());
-            }
-        }
-    }
-
-    #[test]
-    fn the_lists_name_steps_that_exist() {
-        let steps = all();
-        for name in [&FIXED[..], &DATA_SAFETY, &NEVER_SPARE].concat() {
-            assert!(steps.iter().any(|step| step.name == name), "{name}");
-        }
-    }
-
-    #[test]
-    fn steps_cover_folders_that_exist() {
-        let repo = Repo::open();
+    fn no_two_steps_or_groups_have_the_same_name() {
+        let mut names = BTreeSet::from(Group::ALL.map(Group::name));
         for step in all() {
-            let missing = step.covers.iter().find(|folder| !repo.root.join(folder).exists());
-            assert_eq!(missing, None, "step {}", step.name);
+            assert!(names.insert(step.name), "{}", step.name);
+        }
+    }
+
+    /// Only the estimates count here, because the records depend on the machine.
+    #[test]
+    fn each_part_fits_into_a_run_after_the_fixed_steps() {
+        let minutes = |group| crate::ci::minutes(group, &Default::default());
+        for part in Group::ALL.into_iter().filter(|group| group.is_part()) {
+            let total = minutes(Group::Fixed) + minutes(part);
+            assert!(total <= 80, "a run with {} takes {total} minutes; move a suite", part.name());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The steps for the suites in `interop/clients`.
 
 use super::variables::{ON_CLUSTER, UNOPTIMISED};
+use crate::ci::group::Group;
 use crate::ci::needs::Need;
 use crate::ci::steps::{Run, Step};
 
@@ -8,25 +9,25 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "failover",
         meaning: "the Rust client and the console tools do no worse than Java's while brokers fail",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 240,
-        covers: &["crates/client", "crates/admin/record-tools", "interop/clients/rustclient"],
         run: Run::Suite { folder: "clients/failover", arguments: &["--ci"], variables: UNOPTIMISED },
     },
     Step {
         name: "rustclient",
         meaning: "programs that use the Rust client work together with Java's and librdkafka",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 200,
-        covers: &["crates/client"],
         run: Run::Suite { folder: "clients/rustclient", arguments: &[], variables: UNOPTIMISED },
     },
     Step {
         name: "clientbench",
         meaning: "the benchmark of the Rust client runs; its figures are not judged",
+        group: Group::Slow,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 180,
-        covers: &[],
         run: Run::Suite {
             folder: "clients/clientbench",
             arguments: &["--rounds", "1", "--scale", "0.1", "--cases", "small", "large-tls"],
@@ -36,13 +37,9 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "exactlyonce",
         meaning: "Klamm's client copies records exactly once while its processes are killed",
+        group: Group::Fixed,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 38,
-        covers: &[
-            "crates/client",
-            "crates/broker/node/src/coordinators",
-            "crates/broker/coordinator/src/txn",
-        ],
         run: Run::Suite {
             folder: "clients/exactlyonce",
             arguments: &["--records", "20000", "--seconds", "20"],
@@ -52,112 +49,105 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "kafkapython",
         meaning: "kafka-python's own integration tests",
+        group: Group::Clients,
         needs: &[Need::Python, Need::Klamm],
         seconds: 25,
-        covers: &["crates/broker/coordinator", "crates/broker/node/src/api"],
         run: Run::Suite { folder: "clients/kafkapython", arguments: &["--named"], variables: &[] },
     },
     Step {
         name: "franzgo",
         meaning: "franz-go's own tests of groups",
+        group: Group::Clients,
         needs: &[Need::Python, Need::Go, Need::Klamm],
         seconds: 76,
-        covers: &["crates/broker/coordinator", "crates/broker/node/src/api/group"],
         run: Run::Suite { folder: "clients/franzgo", arguments: &[], variables: &[] },
     },
     Step {
         name: "shares",
         meaning: "share groups behave as on Kafka, and lose nothing when nodes are killed",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Go, Need::Node, Need::Klamm],
         seconds: 180,
-        covers: &[
-            "crates/broker/coordinator/src/share",
-            "crates/broker/coordinator/src/group/share",
-            "crates/broker/node/src/api/share",
-            "crates/broker/node/src/partitions/shares",
-            "docs/guides/queue-workers.md",
-            "examples/queue_worker",
-        ],
         run: Run::Suite { folder: "clients/shares", arguments: &[], variables: &[] },
     },
     Step {
         name: "rest",
         meaning: "clients of Confluent's REST Proxy produce over HTTP",
+        group: Group::Clients,
         needs: &[Need::Node, Need::Python, Need::Klamm],
         seconds: 15,
-        covers: &["crates/services/rest", "crates/services/assembly/src/rest.rs"],
         run: Run::Suite { folder: "clients/rest", arguments: &[], variables: &[] },
     },
     Step {
         name: "sarama",
         meaning: "sarama's own test of quotas",
+        group: Group::Clients,
         needs: &[Need::Python, Need::Go, Need::Klamm],
         seconds: 60,
-        covers: &["crates/common/security/src/quota"],
         run: Run::Suite { folder: "clients/sarama", arguments: &[], variables: &[] },
     },
     Step {
         name: "clients",
         meaning: "seven clients write with five codecs and read in groups",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 114,
-        covers: &["crates/broker/coordinator", "crates/common/records"],
         run: Run::Suite { folder: "clients/matrix", arguments: &[], variables: &[] },
     },
     Step {
         name: "client-histories",
         meaning: "thirteen clients read logs that were compacted, tiered, moved, linked or restored",
+        group: Group::Fixed,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 150,
-        covers: &["crates/broker/log/src/cleaner", "crates/broker/log/src/view"],
         run: Run::Suite { folder: "clients/histories", arguments: &["--quick"], variables: &[] },
     },
     Step {
         name: "client-histories-kafka",
         meaning: "the exceptions of client-histories are failures of these clients on Kafka",
+        group: Group::Storage,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 130,
-        covers: &[],
         run: Run::Suite { folder: "clients/histories", arguments: &["--kafka"], variables: &[] },
     },
     Step {
         name: "client-histories-return",
         meaning: "the same clients read all histories from Klamm, and then from Kafka on Klamm's files",
+        group: Group::Slow,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 360,
-        covers: &["crates/broker/log/src/cleaner"],
         run: Run::Suite { folder: "clients/histories", arguments: &["--return-to-kafka"], variables: &[] },
     },
     Step {
         name: "librdkafka",
         meaning: "librdkafka's own tests pass",
+        group: Group::Clients,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 171,
-        covers: &["crates/broker/coordinator", "crates/broker/node/src/api"],
         run: Run::Suite { folder: "clients/librdkafka", arguments: &["--ci", "--jobs", "4"], variables: &[] },
     },
     Step {
         name: "flights",
         meaning: "one client writes real records, another one reads them",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
         seconds: 30,
-        covers: &["crates/common/records"],
         run: Run::Suite { folder: "clients/flights", arguments: &["--quick"], variables: &[] },
     },
     Step {
         name: "clients-cluster",
         meaning: "seven clients write and read in groups through one of three brokers",
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 174,
-        covers: &["crates/broker/coordinator", "crates/broker/replica"],
         run: Run::Suite { folder: "clients/matrix", arguments: &["--codecs", "lz4"], variables: ON_CLUSTER },
     },
     Step {
         name: "librdkafka-cluster",
         meaning: "librdkafka's own tests that need three brokers pass",
+        group: Group::Clients,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 307,
-        covers: &["crates/broker/replica", "crates/broker/node/src/api"],
         run: Run::Suite {
             folder: "clients/librdkafka",
             arguments: &["0098", "0101", "0103", "0107", "0111"],
@@ -167,9 +157,9 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "librdkafka-consumer",
         meaning: "librdkafka's own tests of groups pass with the protocol of KIP-848",
+        group: Group::Clients,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 44,
-        covers: &["crates/broker/coordinator", "crates/broker/node/src/api/group"],
         run: Run::Suite {
             folder: "clients/librdkafka",
             arguments: &[
@@ -193,9 +183,9 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "librdkafka-secure",
         meaning: "librdkafka's own tests of SASL pass",
+        group: Group::Clients,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 35,
-        covers: &["crates/common/security/src/sasl"],
         run: Run::Suite {
             folder: "clients/librdkafka",
             arguments: &["--secure", "--jobs", "5"],
@@ -205,9 +195,9 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "librdkafka-tls",
         meaning: "librdkafka's own test of certificates passes",
+        group: Group::Clients,
         needs: &[Need::Cxx, Need::Java, Need::Maven, Need::Node, Need::Python, Need::Klamm],
         seconds: 35,
-        covers: &["crates/io/transport"],
         run: Run::Suite { folder: "clients/librdkafka", arguments: &["--tls"], variables: &[] },
     },
 ];

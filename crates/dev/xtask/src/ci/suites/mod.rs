@@ -17,7 +17,7 @@ mod variables;
 use super::steps::Step;
 
 /// The steps of each folder of `interop/`.
-pub const GROUPS: [&[Step]; 12] = [
+pub const FOLDERS: [&[Step]; 12] = [
     protocol::STEPS,
     storage::STEPS,
     cluster::STEPS,
