@@ -36,7 +36,7 @@ jobs:
         run: find /unused -mindepth 2 -delete
       - uses: actions/checkout@v6
         with:
-          # The history decides which suites run.
+          # The suite `upgrade` builds an earlier commit, and `--status` counts commits.
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/debian
@@ -47,6 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
+      # The committed .ci/passed.txt selects the part of the suites. This job does not change that file in the repository.
       - run: .ci/run
 
   # The suites need Linux, so this job runs the tests of the workspace and tries the packages.
