@@ -33,4 +33,4 @@ mod tree;
 
 pub use commands::restore::node as read_only_node;
 pub use program::Program;
-pub use tree::{accepts, nouns, run};
+pub use tree::{accepts, definition, nouns, run};

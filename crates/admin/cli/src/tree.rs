@@ -59,6 +59,11 @@ pub fn accepts(word: &str) -> bool {
         || long.is_some_and(|flag| LONG_FLAGS.contains(&flag))
 }
 
+/// All commands of this crate with their flags, including those that the help hides.
+pub fn definition() -> clap::Command {
+    Arguments::command()
+}
+
 /// The nouns with their summaries.
 pub fn nouns() -> Vec<(String, String)> {
     let root = Arguments::command();

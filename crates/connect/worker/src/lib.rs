@@ -34,6 +34,7 @@ pub use options::{
     Access, LocalApi, LogLevels, LoggerLevel, Mode, NewConnector, Options, Rights, StoredConnector,
     TargetState,
 };
+pub use settings::TABLE as SETTINGS;
 
 /// Runs a worker until `stop` completes; then it stops its tasks, which commit their offsets, and leaves its group. The future
 /// needs a current-thread runtime with a `LocalSet`.
