@@ -1,4 +1,6 @@
-//! The program, as far as it needs no broker. `interop/connect` runs it with brokers.
+//! The program. Only `offered` needs a broker; `interop/connect` has the other tests with brokers.
+
+mod offered;
 
 use std::net::TcpListener;
 use std::process::Command;
