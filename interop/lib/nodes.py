@@ -77,6 +77,8 @@ class Program:
     options: tuple[str, ...] = ()
     # Maximum number of seconds until a node has started.
     patience: int = 120
+    # The variable that has the path of Klamm's program.
+    variable: str = "KLAMM_BIN"
 
 
 KLAMM = Program("klamm")
@@ -121,13 +123,13 @@ class Node:
         """Formats the log directories that are not formatted yet."""
         words = ["format", "-t", self.cluster_id, "-c", str(self.properties), "--ignore-formatted", *arguments]
         line = (tool("kafka.tools.StorageTool", *words, jars=self.program.jars) if self.program.jars
-                else [os.environ["KLAMM_BIN"], "kafka-storage", *words])
+                else [os.environ[self.program.variable], "kafka-storage", *words])
         done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=variables())
         assert done.returncode == 0, done.stdout + done.stderr
 
     def line(self) -> list[str]:
         if not self.program.jars:
-            return [os.environ["KLAMM_BIN"], "serve", str(self.properties), *processors()]
+            return [os.environ[self.program.variable], "serve", str(self.properties), *processors()]
         return ["java", *self.program.options, *self.variables.get("KAFKA_OPTS", "").split(),
                 f"-Dlog4j2.configurationFile={INTEROP}/lib/kafka-broker/log4j2.xml", f"-Dbroker.log={self.log_file}",
                 "-cp", f"{os.environ[self.program.jars]}/*", "kafka.Kafka", str(self.properties)]

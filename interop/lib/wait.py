@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 def wait_for(what: str, holds: Callable[[], T | None], seconds: float = PATIENCE,
-             retried: type[Exception] | tuple[type[Exception], ...] = ()) -> T:
+             retried: type[Exception] | tuple[type[Exception], ...] = (), pause: float = PAUSE) -> T:
     """Returns the first true value of `holds`. An exception of a type in `retried` counts as false."""
     deadline = time.monotonic() + seconds
     while True:
@@ -23,4 +23,4 @@ def wait_for(what: str, holds: Callable[[], T | None], seconds: float = PATIENCE
         except retried as error:
             why = f" ({error})"
         assert time.monotonic() < deadline, f"not within {seconds:.0f} s: {what}{why}"
-        time.sleep(PAUSE)
+        time.sleep(pause)
