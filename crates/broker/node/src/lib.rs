@@ -12,68 +12,53 @@
 //! Not here: tokio, sockets, threads, clocks, randomness (all of it comes as arguments), file access (crate `log`),
 //! formats of messages (crate `wire`).
 //!
-//! Modules, highest first:
+//! This crate puts together the crates in its folder, which that README describes. Modules, highest first:
 //! * [`node`] – the node: requests, time, disk work, stop
 //! * `lifecycle` – start, registration, new metadata, periodic disk work
-//! * `tiering` – copies segments to remote storage, and deletes them there
-//! * `links` – copies topics from other clusters
-//! * [`api`] – the table of APIs, the pipeline, and one file for each API
-//! * `source` – reads the source of a link
+//! * [`api`] – the table of APIs, and the path of a request to its handler
 //! * `broker` – the owners of state, side by side
-//! * `coordinators`, `replication`, `partitions` – groups and transactions; followers and ISRs; logs
-//! * `metadata` – the quorum, the controller and the images
-//! * `host` – interfaces between the node and its host
-//! * `waiting` – what requests wait for
 
 pub mod api;
 mod broker;
-mod coordinators;
-mod host;
 mod lifecycle;
-mod links;
-mod metadata;
 mod node;
-mod partitions;
-mod replication;
-mod source;
-mod tiering;
-mod waiting;
 
-pub use broker::authorizer::{Authorizer, Operation, Resource, ResourceType};
-pub use broker::telemetry::{
-    ClientIdentity, ClientSeries, Push, Sample, Series, TelemetryCounts, TelemetryMetrics,
-};
-pub use host::clock::WallClock;
-pub use host::events::{CompactionEvent, LogEvent, MetadataEvent, Severity, StorageEvent};
-pub use host::fault::{LoadFault, NodeFault, RegistrationFault, StartFault};
-pub use host::health::{Failure, Function, GRACE_MS, Health, Level, Reporter};
-pub use host::loggers::{LogLevel, Loggers, ROOT as ROOT_LOGGER};
-pub use host::outcome::{CloseReason, RecordsGap, Reply, RequestOutcome};
-pub use host::peer_faults::PeerFaults;
-pub use host::peers::{
-    Channel, FetcherId, Outgoing, Peer, PeerFault, PeerResponse, Peers, Recipient, Traffic,
-};
-pub use host::request::{Connection, ListenerRole, Principal};
-pub use host::sources::{
-    SourceCall, SourceFault, SourceQueue, SourceRequest, SourceResponder, SourceResponse,
-};
-pub use host::store::{StoreCall, StoreQueue, StoreResponder};
-pub use host::workers::{OneWorker, Workers};
 pub use klamm_metadata::recovery::NewQuorum;
 pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
+pub use klamm_node_admin::telemetry::state::{
+    ClientIdentity, ClientSeries, Push, Sample, Series, TelemetryCounts, TelemetryMetrics,
+};
+pub use klamm_node_data::partitions::maintenance::compaction_queue::Compaction;
+pub use klamm_node_data::partitions::remote::RemoteCounts;
+pub use klamm_node_data::partitions::{FollowerMetrics, LogMetrics, TopicCounts};
+pub use klamm_node_data::replication::isr_changes::IsrCounts;
+pub use klamm_node_host::access::authorizer::{Authorizer, Operation, Resource, ResourceType};
+pub use klamm_node_host::clock::WallClock;
+pub use klamm_node_host::events::{CompactionEvent, LogEvent, MetadataEvent, Severity, StorageEvent};
+pub use klamm_node_host::fault::{LoadFault, NodeFault, RegistrationFault, StartFault};
+pub use klamm_node_host::health::{Failure, Function, GRACE_MS, Health, Level, Reporter};
+pub use klamm_node_host::loggers::{LogLevel, Loggers, ROOT as ROOT_LOGGER};
+pub use klamm_node_host::outcome::{CloseReason, RecordsGap, Reply, RequestOutcome};
+pub use klamm_node_host::peer_faults::PeerFaults;
+pub use klamm_node_host::peers::{
+    Channel, FetcherId, Outgoing, Peer, PeerFault, PeerResponse, Peers, Recipient, Traffic,
+};
+pub use klamm_node_host::request::{Connection, ListenerRole, Principal};
+pub use klamm_node_host::sources::{
+    SourceCall, SourceFault, SourceQueue, SourceRequest, SourceResponder, SourceResponse,
+};
+pub use klamm_node_host::store::{StoreCall, StoreQueue, StoreResponder};
+pub use klamm_node_host::waiting::schema_lookups::{SchemaLookup, SchemaLookups};
+pub use klamm_node_host::waiting::slow_work::{SlowWork, SlowWorkQueue};
+pub use klamm_node_host::workers::{OneWorker, Workers};
+pub use klamm_node_queues::shares::{ShareMetrics, SharesMetrics};
+pub use klamm_node_quorum::raft_client::quorum::QuorumView;
+pub use klamm_node_quorum::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedNode};
+pub use klamm_node_tiering::metrics::{RemoteSums, RetentionUse, TieringMetrics};
 pub use lifecycle::registration::Phase;
-pub use metadata::raft_client::quorum::QuorumView;
-pub use metadata::recovery::{MetadataCopy, RecoveryFault, RecoveryPlan, StoppedNode};
 pub use node::{
     Background, BrokerMetrics, Cleaner, ClusterMetrics, Condition, DirectoryMetrics, Failover, GroupOffset,
     GroupsMetrics, Inspector, LoadTimes, Node, NodeMetrics, NodeOptions, Parallel, PartitionMetrics,
-    PartitionName, RegistrationState, RemoteSums, ReplicaSync, RestartStatus, RetentionUse, RuntimeMetrics,
-    ScrubCounts, Services, SessionMetrics, StopRisk, TieringMetrics, TopicMetrics, TransactionsMetrics,
+    PartitionName, RegistrationState, ReplicaSync, RestartStatus, RuntimeMetrics, ScrubCounts, Services,
+    SessionMetrics, StopRisk, TopicMetrics, TransactionsMetrics,
 };
-pub use partitions::maintenance::compaction_queue::Compaction;
-pub use partitions::remote::RemoteCounts;
-pub use partitions::shares::{ShareMetrics, SharesMetrics};
-pub use partitions::{FollowerMetrics, LogMetrics, TopicCounts};
-pub use replication::isr_changes::IsrCounts;
-pub use waiting::schema_lookups::{SchemaLookup, SchemaLookups};
-pub use waiting::slow_work::{SlowWork, SlowWorkQueue};

@@ -1,32 +1,14 @@
-//! What the time and memory of a request grow with, and the class that follows from it: which thread answers the
-//! request. With 20,000 partitions, a response about all of them takes a tenth of a second.
+//! The class of a request, which follows from its cost and decides which thread answers it. With 20,000 partitions, a
+//! response about all of them takes a tenth of a second.
 
 use bytes::Bytes;
+use klamm_node_data::api::fetch;
+use klamm_node_host::Common;
+use klamm_node_host::api::Cost;
+use klamm_node_host::request::Connection;
 use klamm_wire::ApiKey;
 
-use super::find;
-use super::partition::fetch;
-use crate::broker::Common;
-use crate::host::request::Connection;
-
-/// What the time and memory of a request grow with.
-#[derive(Clone, Copy, Debug)]
-pub enum Cost {
-    /// The cost grows with the request's records, which remain in the frame.
-    Records,
-    /// The cost grows with the size of the frame.
-    Request,
-    /// The cost grows with the size of the frame and with the fetch session of the connection.
-    FetchSession,
-    /// The cost grows with the number of topics and partitions in the cluster.
-    Cluster,
-    /// Like [`Cost::Cluster`]; other nodes send it.
-    ClusterForNode,
-    /// Like [`Cost::Cluster`]; the response lists what this node knows, and the request waits for no other.
-    Listing,
-    /// [`Cost::Listing`] for the frames and versions for which the function returns true, otherwise [`Cost::Request`].
-    ListingIf(fn(&Bytes, i16) -> bool),
-}
+use crate::api::find;
 
 /// Which thread answers a request. `server/scheduling` describes what each class waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,9 +76,10 @@ mod tests {
     use klamm_wire::{MetadataRequest, RequestHeader};
 
     use super::*;
-    use crate::api::{Authorization, TABLE};
-    use crate::broker::authorizer::Operation;
-    use crate::host::request::{ListenerRole, Principal};
+    use crate::api::TABLE;
+    use klamm_node_host::access::authorizer::Operation;
+    use klamm_node_host::api::Authorization;
+    use klamm_node_host::request::{ListenerRole, Principal};
 
     fn connection(role: ListenerRole) -> Connection {
         Connection::new(Principal::anonymous(), "A".into(), role, IpAddr::V4(Ipv4Addr::LOCALHOST))

@@ -1,17 +1,18 @@
 //! A request whose header was read: forwards it or calls its handler, and counts it against the client's quotas.
 
 use std::pin::pin;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::codec::Reader;
+use klamm_node_host::api::usage::throttle_field;
+use klamm_node_host::api::{Call, Usage};
+use klamm_node_host::outcome::RequestOutcome;
+use klamm_node_host::request::RequestContext;
+use klamm_node_quorum::forward;
 
-use super::call::{Call, Handler, Response, Undecoded};
-use super::partition::produce::Produced;
-use super::usage::{Usage, throttle_field};
-use super::{Api, forward, partition};
+use super::table::AnyApi;
 use crate::broker::Broker;
-use crate::host::outcome::{CloseReason, RequestOutcome};
-use crate::host::request::RequestContext;
 
 /// What follows the header.
 pub struct Body {
@@ -23,21 +24,22 @@ pub struct Body {
 }
 
 pub async fn answer(
-    broker: &Broker,
-    api: &'static Api,
+    broker: &Arc<Broker>,
+    api: &'static AnyApi,
     context: &RequestContext,
     body: Body,
 ) -> RequestOutcome {
-    let usage = Usage::begin(&broker.common, context, api, body.frame_bytes);
+    let usage = Usage::begin(&broker.common, context, api.authorization, body.frame_bytes);
     let usage = usage.as_deref();
     let answering = pin!(async {
         if let Some(frame) = body.forwardable
-            && forward::is_forwarded(&broker.metadata, api, context)
+            && forward::is_forwarded(&broker.metadata, api.owner, context)
             && let Some(outcome) = Box::pin(forward::frame(&broker.metadata, context, frame)).await
         {
             return throttle_forwarded(outcome, api, context, usage);
         }
-        let outcome = handle(Call::new(broker, context, api, body.reader, usage)).await;
+        let call = Call::new(&broker.common, context, api.authorization, body.reader, usage);
+        let outcome = api.handler.begin(broker, call).await;
         outcome.unwrap_or_else(|why| RequestOutcome::Close(why.close_reason(api.key, context.api_version)))
     });
     match usage {
@@ -46,41 +48,11 @@ pub async fn answer(
     }
 }
 
-/// Decodes the body and calls the function of the API.
-async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
-    let Call { broker, context, usage, .. } = call;
-    match call.api.handler {
-        Handler::Produce => {
-            let produced = partition::produce::handle(&broker.replicas, context, call.decode()?).await;
-            let throttle_ms = || usage.map_or(0, Usage::throttle_ms_without_response).unsigned_abs();
-            Ok(match produced {
-                Produced::Response(message) => call.answer(message),
-                Produced::NoReply => match throttle_ms() {
-                    0 => RequestOutcome::NoReply,
-                    throttle_ms => RequestOutcome::Throttled { throttle_ms },
-                },
-                Produced::Failed(error) => {
-                    // Other partitions may have taken their records.
-                    throttle_ms();
-                    RequestOutcome::Close(CloseReason::ProduceFailed { error })
-                }
-            })
-        }
-        Handler::Fetch => {
-            let request = call.decode_charged()?;
-            let (message, records) =
-                partition::fetch::handle(&broker.replicas, &broker.metadata, context, usage, request).await;
-            Ok(call.answer(Response { message, records }))
-        }
-        Handler::Boxed(handle) => handle(call).await,
-    }
-}
-
 /// The client is connected to this node, so this node throttles it: for the time in the controller's response, or for its
 /// own if that is longer (Kafka: `RequestHandlerHelper.sendForwardedResponse`).
 fn throttle_forwarded(
     outcome: RequestOutcome,
-    api: &Api,
+    api: &AnyApi,
     context: &RequestContext,
     usage: Option<&Usage<'_>>,
 ) -> RequestOutcome {
@@ -103,7 +75,7 @@ fn throttle_forwarded(
 }
 
 /// Where the throttle time is in a response frame that begins with it, behind size, correlation id and no tagged fields.
-fn throttle_offset(api: &Api, version: i16, frame: &[u8]) -> Option<usize> {
+fn throttle_offset(api: &AnyApi, version: i16, frame: &[u8]) -> Option<usize> {
     const HEADER: usize = 2 * size_of::<i32>();
     throttle_field(api.key.response_schema(), version).filter(|position| *position == 0)?;
     match api.key.response_header_version(version) {
@@ -115,7 +87,8 @@ fn throttle_offset(api: &Api, version: i16, frame: &[u8]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::{Owner, TABLE};
+    use crate::api::TABLE;
+    use klamm_node_host::api::Owner;
 
     #[test]
     fn forwarded_responses_begin_with_their_throttle_time() {

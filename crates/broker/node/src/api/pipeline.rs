@@ -1,27 +1,28 @@
 //! The path of every request: authentication, header, row of the API, forwarding, body, rights, handler, response.
 
-use std::ops::Deref;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use klamm_base::Now;
 use klamm_base::codec::{Message, Reader};
+use klamm_node_coordinators::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
+use klamm_node_host::api::usage::ADD_PARTITIONS_OF_BROKERS;
+use klamm_node_host::api::{Cost, Response, encode};
+use klamm_node_host::outcome::{CloseReason, RequestOutcome};
+use klamm_node_host::request::{Connection, RequestContext};
 use klamm_wire::{ApiKey, RequestHeader};
 
-use super::call::{Response, encode};
 use super::dispatch::{self, Body};
-use super::{Api, Cost, connection, find};
+use super::table::AnyApi;
+use crate::api::{connection, find};
 use crate::broker::Broker;
-use crate::coordinators::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
-use crate::host::outcome::{CloseReason, RequestOutcome};
-use crate::host::request::{Connection, RequestContext};
 
 /// Bytes of API key and API version at the start of every request.
 const KEY_AND_VERSION: usize = 4;
 
 /// Serves one frame from the first byte behind its size.
 pub async fn serve(
-    broker: impl Deref<Target = Broker>,
+    broker: Arc<Broker>,
     connection: Arc<Connection>,
     frame: Bytes,
     now: Now,
@@ -51,7 +52,7 @@ pub async fn serve(
     }
 }
 
-/// Whether a broker with [isolated](crate::replication::isolation) partitions closes the connection of a request.
+/// Whether a broker with [isolated](klamm_node_data::replication::isolation) partitions closes the connection of a request.
 fn is_sent_away(broker: &Broker, context: &RequestContext) -> bool {
     let isolation = &broker.replicas.isolation;
     match context.api_key {
@@ -68,8 +69,7 @@ fn is_sent_away(broker: &Broker, context: &RequestContext) -> bool {
         | ApiKey::StreamsGroupHeartbeat
         | ApiKey::OffsetCommit
         | ApiKey::TxnOffsetCommit => isolation.sends_away_from(context, GROUP_METADATA_TOPIC),
-        // Only brokers send these versions.
-        ApiKey::AddPartitionsToTxn if context.api_version >= 4 => false,
+        ApiKey::AddPartitionsToTxn if context.api_version >= ADD_PARTITIONS_OF_BROKERS => false,
         ApiKey::InitProducerId | ApiKey::AddPartitionsToTxn | ApiKey::AddOffsetsToTxn | ApiKey::EndTxn => {
             isolation.sends_away_from(context, TRANSACTION_STATE_TOPIC)
         }
@@ -90,7 +90,7 @@ fn open(
     frame: Bytes,
     memory_max: usize,
     now: Now,
-) -> Result<(&'static Api, RequestContext, Reader), Refused> {
+) -> Result<(&'static AnyApi, RequestContext, Reader), Refused> {
     let Some(&[a, b, c, d]) = frame.first_chunk::<KEY_AND_VERSION>() else {
         return Err(Refused::Close(CloseReason::CutOff { len: frame.len() }));
     };

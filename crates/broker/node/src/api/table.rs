@@ -1,20 +1,40 @@
 //! The table of APIs that this node serves.
 
+use std::sync::Arc;
+
+use klamm_node_admin::{cluster, config, partition, security, telemetry};
+use klamm_node_coordinators::api::{group, share, streams, transaction};
+use klamm_node_data::api as data;
+use klamm_node_host::api::{BoxedOutcome, Call, Handler, Row};
+use klamm_node_host::request::ListenerRole;
+use klamm_node_queues::api as queues;
+use klamm_node_quorum::api as controller;
 use klamm_wire::ApiKey;
 
-use super::{
-    Api, cluster, config, connection, controller, group, partition, security, share, streams, telemetry,
-    transaction,
-};
-use crate::host::request::ListenerRole;
+use super::{connection, envelope, extensions};
+use crate::broker::{Broker, Part};
+
+/// The row of any API.
+pub type AnyApi = Row<dyn AnyHandler>;
+
+/// A [`Handler`] for any part of the [`Broker`].
+pub trait AnyHandler: Sync {
+    fn begin<'a>(&self, broker: &'a Arc<Broker>, call: Call<'a>) -> BoxedOutcome<'a>;
+}
+
+impl<S: Part> AnyHandler for Handler<S> {
+    fn begin<'a>(&self, broker: &'a Arc<Broker>, call: Call<'a>) -> BoxedOutcome<'a> {
+        (self.0)(S::of(broker), call)
+    }
+}
 
 /// All rows, by key. An API without a row is neither served nor advertised. An API that the controller's listener serves
 /// in another way than the broker's has two rows.
-pub static TABLE: &[&Api] = &[
-    &partition::produce::API,
-    &partition::fetch::API,
+pub static TABLE: &[&AnyApi] = &[
+    &data::produce::API,
+    &data::fetch::API,
     &controller::fetch_metadata::API,
-    &partition::list_offsets::API,
+    &data::list_offsets::API,
     &cluster::metadata::API,
     &group::offset_commit::API,
     &group::offset_fetch::API,
@@ -31,7 +51,7 @@ pub static TABLE: &[&Api] = &[
     &controller::delete_topics::API,
     &partition::delete_records::API,
     &transaction::init_producer_id::API,
-    &partition::offset_for_leader_epoch::API,
+    &data::offset_for_leader_epoch::API,
     &transaction::add_partitions_to_txn::API,
     &transaction::add_offsets_to_txn::API,
     &transaction::end_txn::API,
@@ -42,8 +62,8 @@ pub static TABLE: &[&Api] = &[
     &security::delete_acls::API,
     &config::describe_configs::API,
     &config::alter_configs::API,
-    &partition::alter_replica_log_dirs::API,
-    &partition::describe_log_dirs::API,
+    &extensions::ALTER_REPLICA_LOG_DIRS,
+    &extensions::DESCRIBE_LOG_DIRS,
     &connection::sasl_authenticate::API,
     &controller::create_partitions::API,
     &security::create_delegation_token::API,
@@ -53,7 +73,7 @@ pub static TABLE: &[&Api] = &[
     &group::delete_groups::API,
     &controller::elect_leaders::API,
     &config::incremental_alter_configs::API,
-    &controller::alter_partition_reassignments::API,
+    &extensions::ALTER_PARTITION_REASSIGNMENTS,
     &controller::list_partition_reassignments::API,
     &group::offset_delete::API,
     &config::describe_client_quotas::API,
@@ -63,14 +83,14 @@ pub static TABLE: &[&Api] = &[
     &controller::vote::API,
     &controller::begin_quorum_epoch::API,
     &controller::end_quorum_epoch::API,
-    &controller::describe_quorum::API,
+    &extensions::DESCRIBE_QUORUM,
     &controller::alter_partition::API,
     &controller::update_features::API,
-    &controller::envelope::API,
+    &envelope::API,
     &controller::fetch_snapshot::API,
     &cluster::describe_cluster::API,
     &cluster::describe_cluster::CONTROLLER_API,
-    &partition::describe_producers::API,
+    &extensions::DESCRIBE_PRODUCERS,
     &controller::broker_registration::API,
     &controller::broker_heartbeat::API,
     &controller::unregister_broker::API,
@@ -87,8 +107,8 @@ pub static TABLE: &[&Api] = &[
     &cluster::describe_topic_partitions::API,
     &share::share_group_heartbeat::API,
     &share::share_group_describe::API,
-    &share::share_fetch::API,
-    &share::share_acknowledge::API,
+    &queues::share_fetch::API,
+    &extensions::SHARE_ACKNOWLEDGE,
     &controller::add_raft_voter::API,
     &controller::remove_raft_voter::API,
     &controller::update_raft_voter::API,
@@ -99,7 +119,7 @@ pub static TABLE: &[&Api] = &[
     &share::state::SUMMARIZE,
     &streams::streams_group_heartbeat::API,
     &streams::streams_group_describe::API,
-    &share::describe_share_group_offsets::API,
+    &queues::describe_share_group_offsets::API,
     &share::alter_share_group_offsets::API,
     &share::delete_share_group_offsets::API,
     &streams::streams_group_topology_description_update::API,
@@ -107,15 +127,15 @@ pub static TABLE: &[&Api] = &[
 ];
 
 /// The row of an API on a listener.
-pub fn find(key: ApiKey, role: ListenerRole) -> Option<&'static Api> {
+pub fn find(key: ApiKey, role: ListenerRole) -> Option<&'static AnyApi> {
     TABLE.iter().copied().find(|api| api.key == key && api.listeners.serve(role))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::Owner;
     use klamm_base::codec::Listener;
+    use klamm_node_host::api::Owner;
 
     #[test]
     fn rows_are_sorted_and_within_the_protocol() {

@@ -8,16 +8,16 @@ use std::sync::atomic::Ordering;
 use klamm_base::Mono;
 use klamm_log::Writes;
 use klamm_metadata::directory_id::LOST;
+use klamm_node_data::partitions::directory::CHECK_MS;
+use klamm_node_data::partitions::{Directory, Partition, in_directory};
+use klamm_node_host::events::DiskEvent;
+use klamm_node_host::waiting::gather::Wakes;
 use klamm_settings::Settings;
 
 use super::hand_over::Replica;
 use super::repairs::Repairs;
 use super::replicas::Misplaced;
 use crate::broker::Broker;
-use crate::host::events::DiskEvent;
-use crate::partitions::directory::CHECK_MS;
-use crate::partitions::{Directory, Partition, in_directory};
-use crate::waiting::gather::Wakes;
 
 /// Interval at which a full directory is measured.
 const FULL_CHECK_MS: i64 = 1_000;

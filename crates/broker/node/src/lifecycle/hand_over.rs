@@ -19,9 +19,8 @@
 use klamm_base::Uuid;
 use klamm_metadata::directory_id::LOST;
 use klamm_metadata::image::PartitionRegistration;
-
-use crate::partitions::directory::placement;
-use crate::partitions::{Claim, Partition};
+use klamm_node_data::partitions::directory::placement;
+use klamm_node_data::partitions::{Claim, Partition};
 
 /// A replica of this broker with its partition's metadata.
 #[derive(Clone, Copy)]

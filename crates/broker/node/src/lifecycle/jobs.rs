@@ -6,17 +6,17 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::{Checkpoint, LogFault, MapSize};
+use klamm_node_data::partitions::directory::checkpoints;
+use klamm_node_data::partitions::directory::deletion_queue::{AT_A_TIME, DeletionQueue};
+use klamm_node_data::partitions::maintenance::{cleaning, log_start};
+use klamm_node_data::partitions::{Directory, Partition, in_directory};
+use klamm_node_host::events::{DiskEvent, StorageEvent};
+use klamm_node_host::health::{Failure, Function, sentence};
+use klamm_node_host::waiting::gather::Wakes;
 
 use crate::broker::Broker;
-use crate::host::events::{DiskEvent, StorageEvent};
-use crate::host::health::{Failure, Function, sentence};
 use crate::lifecycle::housekeeping::Job;
 use crate::lifecycle::scrubber::Scrubber;
-use crate::partitions::directory::checkpoints;
-use crate::partitions::directory::deletion_queue::{AT_A_TIME, DeletionQueue};
-use crate::partitions::maintenance::{cleaning, log_start};
-use crate::partitions::{Directory, Partition, in_directory};
-use crate::waiting::gather::Wakes;
 
 /// A directory that failed, and why.
 pub type Failed = (Arc<Directory>, LogFault);

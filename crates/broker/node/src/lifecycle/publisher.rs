@@ -9,16 +9,17 @@ use klamm_base::{Now, Uuid};
 use klamm_metadata::image::ConfigResourceType;
 use klamm_metadata::mixed_cluster::SettingsAtRisk;
 use klamm_metadata::{MetadataImage, Published, is_tiered_on, tiered_topics};
+use klamm_node_data::partitions::directory::deletion_queue::DeletionQueue;
+use klamm_node_data::partitions::log_config;
+use klamm_node_host::events::MetadataEvent;
+use klamm_node_host::internal_topics::{following_durability, sets_durability};
+use klamm_node_host::waiting::gather::Wakes;
+use klamm_node_links as links;
+use klamm_node_tiering as tiering;
 
 use crate::broker::Broker;
-use crate::host::events::MetadataEvent;
 use crate::lifecycle::replicas::{ImageApplier, PendingActions};
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::directory::deletion_queue::DeletionQueue;
-use crate::partitions::internal_topics::{following_durability, sets_durability};
-use crate::partitions::log_config;
-use crate::waiting::gather::Wakes;
-use crate::{links, tiering};
 
 /// Applies committed images to this broker.
 #[derive(Default)]
@@ -68,7 +69,7 @@ impl Publisher {
         coordinate(broker, step, now, wakes);
         pending_actions.must_tell |= broker.common.settings().log.cordoned_dirs != cordoned;
         apply_configs(broker, image, (!is_broker_level).then(|| changed_topics(broker, step)), now, wakes);
-        links::image_changed(&broker.replicas, wakes);
+        links::image_changed(&broker.links, wakes);
         end_doubt(broker);
         warn_about_tiering(broker, step);
         if let Some(risk) = SettingsAtRisk::added_by(step, broker.common.node_id) {
@@ -99,9 +100,9 @@ impl Publisher {
             topic.partitions().for_each(|(index, partition)| applier.apply(topic, index, partition, wakes));
         }
         let pending_actions = applier.finish(wakes);
-        broker.replicas.update_coordinators(wakes);
+        broker.update_coordinators(wakes);
         apply_configs(broker, &image, None, now, wakes);
-        links::image_changed(&broker.replicas, wakes);
+        links::image_changed(&broker.links, wakes);
         pending_actions
     }
 
@@ -152,8 +153,8 @@ fn apply_configs(
         let config = configs.of(&partition.topic);
         let log_config = log_config(&config, &settings);
         partition.set_config(config, log_config, wakes);
-        tiering::attach(&broker.replicas, &partition);
-        links::attach(&broker.replicas, &partition);
+        tiering::attach(&broker.local, &partition);
+        links::attach(&broker.links, &partition);
         partition.wake_tiering(wakes);
         // A throttled follower may be in a long pause, which the new settings shorten or end.
         broker.replicas.fetchers.reconsider(partition.id);
@@ -205,7 +206,7 @@ fn publish_acls(broker: &Broker, image: &MetadataImage, is_current: impl FnOnce(
     }
 }
 
-/// Ends the [doubt](crate::replication::doubt) when the partitions have applied all metadata.
+/// Ends the [doubt](klamm_node_data::replication::doubt) when the partitions have applied all metadata.
 pub fn end_doubt(broker: &Broker) {
     if broker.replicas.doubt.has_begun() && is_current(broker, &broker.common.image.get()) {
         broker.replicas.doubt.end();
@@ -226,7 +227,7 @@ fn coordinate(broker: &Broker, step: &Published, now: Now, wakes: &mut Wakes) {
     if step.changes.topics.is_empty() {
         return;
     }
-    broker.replicas.update_coordinators(wakes);
+    broker.update_coordinators(wakes);
     let gone = step.changes.topics.keys().filter(|id| step.image.topics.by_id(**id).is_none());
     let gone = gone.filter_map(|id| Some((step.before.topics.by_id(*id)?.name.to_string(), *id)));
     let gone: BTreeMap<String, Uuid> = gone.collect();

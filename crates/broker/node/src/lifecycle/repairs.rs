@@ -17,13 +17,13 @@ use std::sync::{Arc, Weak};
 use klamm_base::{Mono, TopicIdPartition};
 use klamm_log::LogFault;
 use klamm_metadata::directory_id::LOST;
+use klamm_node_data::partitions::directory::CHECK_MS;
+use klamm_node_data::partitions::{Directory, Partition, Repair};
+use klamm_node_host::events::DiskEvent;
 
 use super::hand_over::Replica;
 use super::replicas::Misplaced;
 use crate::broker::Broker;
-use crate::host::events::DiskEvent;
-use crate::partitions::directory::CHECK_MS;
-use crate::partitions::{Directory, Partition, Repair};
 
 /// Maximum duration of an attempt. Producers with acks=all wait for a follower until it has left the ISR.
 const ATTEMPT_MS: i64 = 5_000;

@@ -11,18 +11,19 @@ use klamm_base::{Now, TopicIdPartition, TopicPartition, Uuid};
 use klamm_log::{DirKind, LogFault, OpenLog};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::{LeaderRecoveryState, PartitionRegistration, TopicImage};
+use klamm_node_data::partitions::directory::deletion_queue::DeletionQueue;
+use klamm_node_data::partitions::directory::{checkpoints, placement};
+use klamm_node_data::partitions::{Directory, Partition, acknowledge, log_config};
+use klamm_node_host::events::DiskEvent;
+use klamm_node_host::waiting::gather::Wakes;
+use klamm_node_links as links;
+use klamm_node_tiering as tiering;
 use klamm_replica::{Acknowledge, FollowerTerm, LeaderTerm};
 use klamm_settings::TopicConfig;
 
 use crate::broker::Broker;
-use crate::host::events::DiskEvent;
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::partitions::directory::deletion_queue::DeletionQueue;
-use crate::partitions::directory::{checkpoints, placement};
-use crate::partitions::{Directory, Partition, acknowledge, log_config};
-use crate::waiting::gather::Wakes;
-use crate::{links, tiering};
 
 /// A directory that failed while a partition was created or deleted in it.
 pub struct DirectoryFault {
@@ -186,7 +187,7 @@ impl<'a> ImageApplier<'a> {
         wakes: &mut Wakes,
     ) {
         let node_id = self.broker.common.node_id;
-        tiering::attach(&self.broker.replicas, partition);
+        tiering::attach(&self.broker.local, partition);
         if !registration.isr.contains(&node_id)
             || registration.leader_recovery_state == LeaderRecoveryState::Recovering
         {
@@ -204,7 +205,7 @@ impl<'a> ImageApplier<'a> {
             let has_elr = term.has_elr;
             let has_followers = term.replicas.len() > 1;
             let is_new_epoch = partition.lead(term, self.now.mono, wakes);
-            links::attach(&self.broker.replicas, partition);
+            links::attach(&self.broker.links, partition);
             self.is_newly_followed |= is_new_epoch && has_followers;
             if has_elr {
                 // Producers wait until the controller has accepted the ISR from this leader.

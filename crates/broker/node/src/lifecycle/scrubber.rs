@@ -8,9 +8,9 @@ use std::sync::{Arc, Weak};
 use klamm_base::Now;
 use klamm_base::owned::Mutex;
 use klamm_log::{Scrub, Scrubbed};
+use klamm_node_data::partitions::{Directory, Partition, in_directory};
 
 use crate::broker::Broker;
-use crate::partitions::{Directory, Partition, in_directory};
 
 /// Pause between two turns of a pass. Each turn reads the bytes of one second.
 pub const TURN_PAUSE_MS: i64 = 1_000;

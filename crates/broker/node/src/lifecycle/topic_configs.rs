@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use klamm_metadata::MetadataImage;
+use klamm_node_host::Common;
 use klamm_settings::TopicConfig;
-
-use crate::broker::Common;
 
 /// The settings of topics as of one image, for a caller that handles the partitions of a topic one after the other.
 pub struct TopicConfigs<'a> {

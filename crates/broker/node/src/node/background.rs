@@ -5,13 +5,13 @@ use std::sync::atomic::Ordering;
 
 use klamm_balance::State;
 use klamm_base::Now;
+use klamm_node_data::partitions::Directory;
+use klamm_node_data::partitions::directory::balancer::Local;
+use klamm_node_host::waiting::gather::Wakes;
 
 use super::Node;
 use crate::lifecycle::housekeeping::Worker;
 use crate::lifecycle::jobs;
-use crate::partitions::Directory;
-use crate::partitions::directory::balancer::Local;
-use crate::waiting::gather::Wakes;
 
 /// A kind of slow work, with a thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +65,8 @@ fn has_storage_work(node: &Node) -> bool {
         || node.broker.replicas.balancer.has_work()
         || node.broker.metadata.controller.has_balance_work()
         || jobs::has_claimed_starts(&node.broker)
-        || (node.broker.replicas.remote.is_some() && !node.broker.replicas.remote_starts.lock().is_empty())
+        || (node.broker.replicas.remote.is_some()
+            && !node.broker.replicas.remote_logs.starts.lock().is_empty())
         || node.housekeeping.has_job(Worker::Storage)
 }
 
@@ -120,7 +121,7 @@ fn storage_turn(node: &Node, now: Now) -> bool {
 
 /// Continues replicas after remote segments; false when none waits for that.
 fn remote_starts_turn(node: &Node, now: Now) -> bool {
-    let starts = std::mem::take(&mut *node.broker.replicas.remote_starts.lock());
+    let starts = std::mem::take(&mut *node.broker.replicas.remote_logs.starts.lock());
     let (truncations, waiting): (Vec<_>, Vec<_>) = starts.into_iter().unzip();
     let mut wakes = Wakes::default();
     node.truncate(truncations, now, &mut wakes);

@@ -1,14 +1,14 @@
 //! Compaction and scrubbing. One thread of the host chooses logs, and others compact them.
 
 use klamm_base::Now;
+use klamm_node_data::partitions::maintenance::cleaning::{self, Round};
+use klamm_node_data::partitions::maintenance::compaction_queue::Compaction;
+use klamm_node_host::health::Function;
+use klamm_node_host::waiting::gather::Wakes;
 
 use super::Node;
-use crate::host::health::Function;
 use crate::lifecycle::housekeeping::{Job, Worker};
 use crate::lifecycle::jobs;
-use crate::partitions::maintenance::cleaning::{self, Round};
-use crate::partitions::maintenance::compaction_queue::Compaction;
-use crate::waiting::gather::Wakes;
 
 /// The calls that the host makes for the cleaner of a node.
 #[derive(Clone, Copy)]

@@ -7,19 +7,18 @@ use bytes::Bytes;
 use klamm_base::codec::Records;
 use klamm_base::{ErrorCode, Now};
 use klamm_log::{SnapshotId, Writes};
+use klamm_node_host::events::MetadataEvent;
+use klamm_node_host::fault::{LoadFault, NodeFault};
+use klamm_node_host::peers::{Channel, Peer, PeerFault, PeerResponse, Peers, Recipient};
+use klamm_node_quorum::fetcher::{LogRequest, Purpose};
+use klamm_node_quorum::raft_client::replica::is_about_leader;
+use klamm_node_quorum::{MetadataManager, auto_topic_creation};
 use klamm_raft::{Event, OffsetAndEpoch};
 use klamm_wire::fetch::PartitionData;
 use klamm_wire::{FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse};
 
 use super::Node;
-use crate::api::auto_topic_creation;
-use crate::broker::MetadataManager;
-use crate::host::events::MetadataEvent;
-use crate::host::fault::{LoadFault, NodeFault};
-use crate::host::peers::{Channel, Peer, PeerFault, PeerResponse, Peers, Recipient};
 use crate::lifecycle::registration::Phase;
-use crate::metadata::fetcher::{LogRequest, Purpose};
-use crate::metadata::raft_client::replica::is_about_leader;
 
 impl Node {
     /// The requests that the host has to send. The host passes each response, or the reason why there is none, to

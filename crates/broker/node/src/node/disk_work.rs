@@ -4,15 +4,15 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::Writes;
+use klamm_node_coordinators::Coordinators;
+use klamm_node_data::partitions::{Directory, LogOwner};
+use klamm_node_host::events::DiskEvent;
+use klamm_node_host::waiting::gather::Wakes;
+use klamm_node_host::waiting::slow_work::SlowWorkQueue;
 
 use super::{Background, Node, Parallel};
-use crate::broker::Coordinators;
-use crate::host::events::DiskEvent;
 use crate::lifecycle::housekeeping::{HOUR_MS, Worker};
 use crate::lifecycle::jobs;
-use crate::partitions::{Directory, LogOwner};
-use crate::waiting::gather::Wakes;
-use crate::waiting::slow_work::SlowWorkQueue;
 
 impl Node {
     /// Number of log directories; they are named 0, 1, ... below.
@@ -36,13 +36,7 @@ impl Node {
     /// once when all waiting data belongs to logs that other threads are writing. These threads then write it: after a
     /// turn, a thread must check [`Node::write_work`] again, and continue or wake another thread.
     pub fn write_turn(&self, dir: usize, writes: Writes, now: Now) -> bool {
-        let directory = &self.directories[dir];
-        let Some(done) = directory.writes.time(now.mono, || directory.writer.try_turn(writes)) else {
-            return false;
-        };
-        if directory.space.is_measurement_due() {
-            directory.measure();
-        }
+        let Some(done) = self.directories[dir].write_turn(writes, now.mono) else { return false };
         self.all_progressed(done, now);
         true
     }
@@ -52,10 +46,7 @@ impl Node {
     /// and [`Node::sync_work`] afterwards.
     pub fn sync_turn(&self, dir: usize, now: Now) -> bool {
         let directory = &self.directories[dir];
-        if directory.waits_for_measurement() {
-            directory.measure();
-        }
-        let done = directory.syncs.time_each(now.mono, || directory.writer.sync_turn());
+        let done = directory.sync_turn(now.mono);
         let worked = !done.is_empty();
         // If another thread began the next sync meanwhile, fewer appends would share it. Publishing metadata may take long.
         let is_brief = worked && done.iter().all(|done| matches!(done.owner, LogOwner::Partition(_)));

@@ -1,11 +1,11 @@
 //! Elections of the quorum's leader.
 
 use klamm_base::Now;
+use klamm_node_host::events::MetadataEvent;
+use klamm_node_host::fault::NodeFault;
 use klamm_raft::Event;
 
 use super::Node;
-use crate::host::events::MetadataEvent;
-use crate::host::fault::NodeFault;
 
 impl Node {
     /// Passes votes and time-outs to the quorum; false when nothing is due. Blocks on the disk.

@@ -2,9 +2,9 @@
 
 use klamm_base::Now;
 use klamm_metadata::{Probe, ProbeOutcome};
+use klamm_node_host::request::Connection;
 
 use super::Node;
-use crate::host::request::Connection;
 
 /// The host reports closed connections, and probes the addresses of brokers.
 #[derive(Clone, Copy)]
@@ -13,7 +13,7 @@ pub struct Failover<'a>(pub &'a Node);
 impl Failover<'_> {
     /// A connection to one of the node's listeners has ended, and with it its share sessions. Returns whether the caller must check for pending work.
     pub fn connection_closed(self, connection: &Connection, now: Now) -> bool {
-        self.0.broker.replicas.shares.connection_closed(connection)
+        self.0.broker.queues.shares.connection_closed(connection)
             | self.0.broker.metadata.controller.watch.connection_closed(connection, now.mono)
     }
 

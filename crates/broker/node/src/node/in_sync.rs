@@ -7,10 +7,10 @@ use klamm_balance::State;
 use klamm_base::{Now, TopicPartition};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::PartitionRegistration;
+use klamm_node_quorum::raft_client::quorum::QuorumView;
 use klamm_settings::Settings;
 
 use super::Node;
-use crate::metadata::raft_client::quorum::QuorumView;
 
 /// Time without all records of the metadata log after which a voter does not count for the majority.
 const BEHIND_MS: i64 = 5_000;
@@ -72,7 +72,12 @@ impl RestartStatus {
         let behind = voters_behind(&quorum, now);
         let leaving = Vec::from_iter(State::read(image.configs.cluster()).0.decommission.into_keys());
         let risks = [
-            node.broker.metadata.is_outdated(now.mono).then_some(StopRisk::NoController),
+            node.broker
+                .metadata
+                .common
+                .controller_channel
+                .is_outdated(now.mono)
+                .then_some(StopRisk::NoController),
             risk_for_partitions(&image, &common.settings(), common.node_id),
             risk_for_quorum(&image, &Voters { all: voters, behind, leaving }, common.node_id),
         ];
@@ -92,7 +97,7 @@ impl Node {
         let has_committed = || broker.metadata.fetcher.lock().has_committed(log_end);
         let mut sync = of_image(&broker.common.image.get(), broker.common.node_id);
         sync.has_metadata = broker.metadata.controller.is_active()
-            || (has_committed() && !broker.metadata.is_outdated(now.mono));
+            || (has_committed() && !broker.metadata.common.controller_channel.is_outdated(now.mono));
         sync
     }
 }
@@ -163,7 +168,7 @@ fn has_replica(partition: &PartitionRegistration, node_id: i32) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::image::example;
+    use klamm_node_host::image::example;
 
     #[test]
     fn replicas_outside_the_isr_are_named() {

@@ -7,17 +7,22 @@ use std::sync::Arc;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::feature::{KRAFT_VERSION, supported_features};
 use klamm_metadata::image::{BrokerRegistration, PartitionRegistration};
+use klamm_node_data::partitions::{Directory, LogMetrics, TopicCounts};
+use klamm_node_data::replication::isr_changes::IsrCounts;
+use klamm_node_host::peers::FetcherId;
+use klamm_node_quorum::raft_client::quorum::QuorumView;
+use klamm_node_tiering::metrics::{self as tiering, TieringMetrics};
 
 use super::Node;
-use super::remote_metrics::{self, TieringMetrics};
+
 use crate::broker::Broker;
-pub use crate::coordinators::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
-use crate::host::peers::FetcherId;
 use crate::lifecycle::registration::Phase;
 pub use crate::lifecycle::scrubber::ScrubCounts;
-use crate::metadata::raft_client::quorum::QuorumView;
-use crate::partitions::{Directory, LogMetrics, TopicCounts};
-use crate::replication::isr_changes::IsrCounts;
+pub use klamm_node_coordinators::GroupOffset;
+pub use klamm_node_coordinators::GroupsMetrics;
+pub use klamm_node_coordinators::LoadTimes;
+pub use klamm_node_coordinators::RuntimeMetrics;
+pub use klamm_node_coordinators::TransactionsMetrics;
 
 /// All metrics. They are not from exactly the same moment, because each owner has its own lock.
 #[derive(Clone, Debug)]
@@ -36,7 +41,7 @@ pub struct NodeMetrics {
     pub scrubbed: ScrubCounts,
     pub groups: GroupsMetrics,
     pub transactions: TransactionsMetrics,
-    pub shares: crate::partitions::shares::SharesMetrics,
+    pub shares: klamm_node_queues::shares::SharesMetrics,
     pub share_coordinators: RuntimeMetrics,
     /// `None` without tiered storage.
     pub tiering: Option<TieringMetrics>,
@@ -161,9 +166,9 @@ impl Node {
             scrubbed: self.scrubber.counts(),
             groups: broker.coordinators.groups.metrics(groups_max),
             transactions: broker.coordinators.transactions.metrics(),
-            shares: broker.replicas.shares.metrics(groups_max, broker.common.host.clock.wall_ms()),
+            shares: broker.queues.shares.metrics(groups_max, broker.common.host.clock.wall_ms()),
             share_coordinators: broker.coordinators.shares.metrics(),
-            tiering: remote_metrics::collect(&broker.replicas),
+            tiering: tiering::collect(&broker.local),
         }
     }
 

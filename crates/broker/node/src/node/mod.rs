@@ -30,7 +30,6 @@ mod moves;
 mod parallel;
 mod progress;
 mod registrations;
-mod remote_metrics;
 mod replication;
 mod services;
 mod start;
@@ -50,7 +49,6 @@ pub use metrics::{
     TopicMetrics, TransactionsMetrics,
 };
 pub use parallel::Parallel;
-pub use remote_metrics::{RemoteSums, RetentionUse, TieringMetrics};
 
 use core::net::IpAddr;
 use std::future::Future;
@@ -63,22 +61,22 @@ use klamm_base::Now;
 use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
 use klamm_log::{Disk, LogFault};
+use klamm_node_data::partitions::Directory;
+use klamm_node_host::access::authorizer::Authorizer;
+use klamm_node_host::clock::WallClock;
+use klamm_node_host::common::SettingsCheck;
+use klamm_node_host::events::LogEvent;
+use klamm_node_host::fault::{NodeFault, StartFault};
+use klamm_node_host::loggers::Loggers;
+use klamm_node_host::outcome::RequestOutcome;
+use klamm_node_host::peers::PeerResponse;
+use klamm_node_host::request::Connection;
+use klamm_node_host::workers::Workers;
 use klamm_security::quota::UsageMetrics;
 use klamm_settings::Settings;
 
 use crate::api::{RequestClass, classify, pipeline};
 use crate::broker::Broker;
-use crate::broker::authorizer::Authorizer;
-use crate::broker::common::SettingsCheck;
-pub use crate::broker::end_offsets::PartitionName;
-use crate::host::clock::WallClock;
-use crate::host::events::LogEvent;
-use crate::host::fault::{NodeFault, StartFault};
-use crate::host::loggers::Loggers;
-use crate::host::outcome::RequestOutcome;
-use crate::host::peers::PeerResponse;
-use crate::host::request::Connection;
-use crate::host::workers::Workers;
 use crate::lifecycle::disk_watch::DiskWatch;
 use crate::lifecycle::housekeeping::SharedHousekeeping;
 use crate::lifecycle::publisher::Publisher;
@@ -86,7 +84,7 @@ use crate::lifecycle::registration::Lifecycle;
 use crate::lifecycle::registration::assignments::Assignments;
 use crate::lifecycle::registration::controller_registration::ControllerRegistration;
 use crate::lifecycle::scrubber::Scrubber;
-use crate::partitions::Directory;
+pub use klamm_node_host::common::end_offsets::PartitionName;
 pub use services::Services;
 use start::Starting;
 

@@ -7,15 +7,15 @@ use klamm_base::rng::random_uuid;
 use klamm_base::{Now, TopicIdPartition};
 use klamm_log::{DirKind, LogFault, PartitionDir};
 use klamm_metadata::directory_id::LOST;
+use klamm_node_data::partitions::directory::checkpoints;
+use klamm_node_data::partitions::directory::moving::{Copied, Copy, must_wait};
+use klamm_node_data::partitions::{Directory, Partition};
+use klamm_node_host::events::{DiskEvent, MoveWait, StorageEvent};
+use klamm_node_host::waiting::gather::Wakes;
 
 use super::Node;
 use crate::broker::Broker;
-use crate::host::events::{DiskEvent, MoveWait, StorageEvent};
 use crate::lifecycle::replicas::{DirectoryFault, ImageApplier, PendingActions};
-use crate::partitions::directory::checkpoints;
-use crate::partitions::directory::moving::{Copied, Copy, must_wait};
-use crate::partitions::{Directory, Partition};
-use crate::waiting::gather::Wakes;
 
 /// Maximum number of steps that copy the last records, while the partition has no role.
 const LAST_STEPS: usize = 64;
@@ -158,7 +158,7 @@ impl Node {
             pending_actions
         })?;
         self.deal_with(pending_actions, now, wakes);
-        broker.replicas.update_coordinators(wakes);
+        broker.update_coordinators(wakes);
         if source.successor.get().is_none() {
             return Ok(());
         }

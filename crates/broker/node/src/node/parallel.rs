@@ -4,10 +4,10 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::Writes;
+use klamm_node_data::partitions::Directory;
+use klamm_node_queues::leader::upkeep;
 
 use super::Node;
-use crate::api::share;
-use crate::partitions::Directory;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Parallel {
@@ -40,7 +40,7 @@ impl Parallel {
             Parallel::Tasks => {
                 broker.common.host.tasks.ready()
                     + broker.coordinators.transactions.shards_with_tasks()
-                    + broker.replicas.shares.ready()
+                    + broker.queues.shares.ready()
             }
         }
     }
@@ -81,7 +81,8 @@ fn markers_turn(node: &Node, now: Now) -> bool {
     if transactions.shards_with_tasks() == 0 {
         return false;
     }
-    for transaction in transactions.write_markers(&node.broker.replicas.marker_writer(now), &host.events) {
+    for transaction in transactions.write_markers(&node.broker.coordinators.marker_writer(now), &host.events)
+    {
         let common = node.broker.common.clone();
         host.tasks.spawn(Box::pin(async move {
             transaction.complete(&common.settings, &common.image, &common.host.events, || common.now()).await;
@@ -91,9 +92,9 @@ fn markers_turn(node: &Node, now: Now) -> bool {
 }
 
 fn shares_turn(node: &Node, now: Now) -> bool {
-    let is_due = node.broker.replicas.shares.ready() > 0;
+    let is_due = node.broker.queues.shares.ready() > 0;
     if is_due {
-        share::leader::upkeep::turn(&node.broker.replicas, now);
+        upkeep::turn(&node.broker.queues, now);
     }
     is_due
 }

@@ -12,14 +12,14 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Now;
 use klamm_log::{Done, LogFault, Progress};
+use klamm_node_data::partitions::{Directory, LogOwner};
+use klamm_node_host::events::{DiskEvent, StorageEvent};
+use klamm_node_host::fault::NodeFault;
+use klamm_node_host::waiting::gather::Wakes;
+use klamm_node_quorum::MetadataManager;
 
 use super::{Node, inspection};
-use crate::broker::MetadataManager;
-use crate::host::events::{DiskEvent, StorageEvent};
-use crate::host::fault::NodeFault;
 use crate::lifecycle::replicas::{DirectoryFault, PendingActions};
-use crate::partitions::{Directory, LogOwner};
-use crate::waiting::gather::Wakes;
 
 impl Node {
     pub(super) fn all_progressed(&self, mut done: Vec<Done<LogOwner>>, now: Now) {
@@ -61,7 +61,7 @@ impl Node {
 
     /// Applies the changes of the metadata log: to the images, then to the controller, then to this broker.
     pub(super) fn follow_metadata_log(&self, now: Now) -> Result<(), NodeFault> {
-        let MetadataManager { raft, loader, controller, .. } = &self.broker.metadata;
+        let MetadataManager { raft, loader, controller, .. } = &*self.broker.metadata;
         let mut wakes = Wakes::default();
         let followed = loader.catch_up(raft).and_then(|()| controller.follow_quorum(now, &mut wakes));
         wakes.wake_all();
@@ -74,7 +74,7 @@ impl Node {
 
     /// Publishes the committed steps of the image.
     fn publish_steps(&self, now: Now) {
-        let MetadataManager { raft, loader, controller, .. } = &self.broker.metadata;
+        let MetadataManager { raft, loader, controller, .. } = &*self.broker.metadata;
         let mut pending_actions = PendingActions::default();
         let mut wakes = Wakes::default();
         while loader.publish_next(|step| {
@@ -153,7 +153,7 @@ impl Node {
                 partition.fail(wakes);
             }
         }
-        self.broker.replicas.update_coordinators(wakes);
+        self.broker.update_coordinators(wakes);
         if Arc::ptr_eq(directory, &self.broker.metadata.raft.directory()) {
             self.fault.get_or_init(|| NodeFault::MetadataLog(fault));
         } else if self.broker.replicas.directories.iter().all(|directory| directory.is_offline()) {

@@ -3,13 +3,13 @@
 //! A request counts only when the controller, also that of this node, has responded after the commit.
 
 use klamm_base::{ErrorCode, Now, TopicIdPartition};
+use klamm_node_host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use klamm_wire::{
     AssignReplicasToDirsRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest,
     ControllerRegistrationRequest,
 };
 
 use super::Node;
-use crate::host::peers::{Channel, PeerResponse, REQUEST_TIMEOUT_MS, Recipient};
 use crate::lifecycle::hand_over::Replica;
 use crate::lifecycle::registration::{LifecycleRequest, Phase, requests};
 

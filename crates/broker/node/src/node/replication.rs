@@ -3,77 +3,27 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::{ErrorCode, Now};
-use klamm_log::{AppendOrigin, Checkpoint};
+use klamm_base::Now;
+use klamm_log::Checkpoint;
 use klamm_metadata::LogState;
-use klamm_replica::LeaderResponse;
-use klamm_wire::{ApiKey, FetchRequest, ListOffsetsRequest};
+use klamm_node_data::partitions::directory::checkpoints;
+use klamm_node_data::partitions::{Directory, Partition, Truncated, Truncation};
+use klamm_node_host::events::StorageEvent;
+use klamm_node_host::peers::{FetcherId, PeerResponse};
+use klamm_node_host::waiting::gather::Wakes;
 
-use super::{Node, inspection};
+use super::Node;
 use crate::broker::Broker;
-use crate::host::events::StorageEvent;
-use crate::host::peers::{FetcherId, PeerResponse};
 use crate::lifecycle::jobs;
-use crate::partitions::directory::checkpoints;
-use crate::partitions::{Copying, Directory, FromLeader, Partition, Truncated, Truncation};
-use crate::replication::fetchers::Part;
-use crate::waiting::gather::Wakes;
 
 impl Node {
     /// Applies the response to a Fetch or ListOffsets. Blocks on the disk when logs have to be truncated.
     pub(super) fn deliver_copied(&self, id: FetcherId, is_fetch: bool, response: PeerResponse, now: Now) {
-        let broker = &self.broker;
-        let backoff_ms = i64::from(broker.common.settings().replication.fetch_backoff_ms);
-        let retry_at = now.mono.plus_ms(backoff_ms);
-        let fetchers = &broker.replicas.fetchers;
-        let events = &broker.common.host.events;
-        let parts = match is_fetch {
-            true => {
-                let response = events.read::<FetchRequest>(response, |it| it.error_code);
-                inspection::check_fetch(&broker.common, id.leader, &response);
-                fetchers.fetched(id, response, retry_at)
-            }
-            false => {
-                fetchers.listed_offsets(id, events.read::<ListOffsetsRequest>(response, |_| 0), retry_at)
-            }
-        };
-        let ids: Vec<_> = parts.iter().map(|part| part.partition.id).collect();
-        let origin = if id.catches_up { AppendOrigin::CatchUp } else { AppendOrigin::Replication };
-        let copying = Copying { origin, backoff_ms, now };
-        let mut wakes = Wakes::default();
-        let mut truncations = Vec::new();
-        let settings = &broker.common.settings().replication;
-        for Part { partition, step, answer } in parts {
-            if let FromLeader::Records { records, .. } = &answer
-                && partition
-                    .config()
-                    .follower_throttled
-                    .contains(partition.id.partition, broker.common.node_id)
-            {
-                fetchers.throttles.copied(id, records.len(), settings, now.mono);
-            }
-            if let FromLeader::Response(LeaderResponse::Failed(error)) = answer
-                && (error != ErrorCode::OffsetMovedToTieredStorage || !partition.config().tiering.is_enabled)
-            {
-                broker
-                    .common
-                    .host
-                    .events
-                    .check_error(if is_fetch { ApiKey::Fetch } else { ApiKey::ListOffsets }, error);
-            }
-            match partition.copy(step, answer, copying, &mut wakes) {
-                Ok(truncation) => truncations.extend(truncation),
-                Err(why) => broker.common.log(StorageEvent::NotCopied { partition: partition.name(), why }),
-            }
-        }
-        if !truncations.is_empty() {
-            self.truncate(truncations, now, &mut wakes);
+        self.broker.replicas.apply_response(id, is_fetch, response, now, &|truncations, wakes| {
+            self.truncate(truncations, now, wakes);
             // Their segments wait for the removal.
             self.note_next_chore();
-        }
-        wakes.wake_all();
-        broker.replicas.fetchers.applied(id, ids);
-        broker.replicas.fetch_turn_of(id, now);
+        });
     }
 
     pub(super) fn truncate(&self, truncations: Vec<Truncation>, now: Now, wakes: &mut Wakes) {

@@ -7,23 +7,23 @@ use std::task::Waker;
 
 use klamm_base::Now;
 use klamm_metadata::MetadataImage;
+use klamm_node_admin::telemetry::state::TelemetryMetrics;
+use klamm_node_data::partitions::TopicCounts;
+use klamm_node_host::access::authorizer::{Operation, Resource};
+use klamm_node_host::common::end_offsets::PartitionName;
+use klamm_node_host::health::Health;
+use klamm_node_host::peer_faults::PeerFaults;
+use klamm_node_host::request::Connection;
+use klamm_node_host::sources::SourceQueue;
+use klamm_node_host::store::StoreQueue;
+use klamm_node_host::waiting::schema_lookups::SchemaLookups;
+use klamm_node_links::queries;
 use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext, Session};
 use klamm_wire::link::LinkStatus;
 
 use super::Node;
 use super::metrics::{SessionMetrics, session_metrics};
 use crate::api::connection::accounts::ClusterAccounts;
-use crate::api::link;
-use crate::broker::authorizer::{Operation, Resource};
-use crate::broker::end_offsets::PartitionName;
-use crate::broker::telemetry::TelemetryMetrics;
-use crate::host::health::Health;
-use crate::host::peer_faults::PeerFaults;
-use crate::host::request::Connection;
-use crate::host::sources::SourceQueue;
-use crate::host::store::StoreQueue;
-use crate::partitions::TopicCounts;
-use crate::waiting::schema_lookups::SchemaLookups;
 
 /// The users and ACLs of a node, for clients that do not use Kafka's protocol, its questions to a registry, and the
 /// metrics that are cheap enough for a console.
@@ -58,7 +58,7 @@ impl<'a> Services<'a> {
 
     /// What this broker knows about the links of the cluster.
     pub fn links(self) -> Vec<LinkStatus> {
-        link::status::of_links(&self.0.broker.replicas, "")
+        queries::status::of_links(&self.0.broker.links, "")
     }
 
     /// Sets what wakes the threads for `Background::Cluster` and `Parallel::Tasks`. Only the first call has an effect.

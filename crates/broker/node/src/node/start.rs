@@ -1,36 +1,48 @@
 //! From directories to a broker that serves.
 
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use klamm_base::owned::{Mutex, RwLock};
+use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, Uuid};
 use klamm_metadata::durability::settings_before_crash;
 use klamm_metadata::mixed_cluster::marked_incarnation_id;
 use klamm_metadata::{ControllerOptions, not_applied};
-use klamm_replica::fetch_session::FetchSessionCache;
+use klamm_node_data::api::fetch;
+use klamm_node_host::access::authorizer::Authorizer;
+use klamm_node_host::access::quotas::Quotas;
+use klamm_node_host::access::standard_authorizer::StandardAuthorizer;
+use klamm_node_host::clock::WallClock;
+use klamm_node_host::common::{Access, Host};
+use klamm_node_host::controller_channel::ControllerChannel;
+use klamm_node_host::current::Current;
+use klamm_node_host::events::{EventLog, MetadataEvent, StorageEvent};
+use klamm_node_host::fault::{NodeFault, RegistrationFault, StartFault};
+use klamm_node_host::health::Health;
+use klamm_node_host::image::ImageCell;
+use klamm_node_host::peers::Peers;
+use klamm_node_host::random::SharedRng;
+use klamm_node_host::waiting::gather::Wakes;
+use klamm_node_host::waiting::request_memory::RequestMemory;
+use klamm_node_host::waiting::slow_work::SlowWorkQueue;
+use klamm_node_host::waiting::timers::Timers;
+use klamm_node_host::workers::Workers;
+use klamm_node_host::{Common, internal_topics};
+use klamm_node_quorum::MetadataManager;
+use klamm_node_quorum::controller::QuorumController;
+use klamm_node_quorum::fetcher::{MetadataFetcher, Replica};
+use klamm_node_quorum::loader::MetadataLoader;
+use klamm_node_quorum::loader::load::Loaded;
+use klamm_node_quorum::manager::addresses;
+use klamm_node_quorum::own_quorum::OwnQuorum;
+use klamm_node_quorum::raft_client::RaftClient;
+use klamm_node_quorum::raft_client::metadata_log::metadata_partition;
 use klamm_settings::topic::Durability;
 use klamm_settings::{LimitSettings, Settings};
 
 use super::{Node, NodeOptions};
-use crate::api::partition::fetch;
-use crate::broker::authorizer::Authorizer;
-use crate::broker::common::{Access, Host};
-use crate::broker::metadata_manager::addresses;
-use crate::broker::quotas::Quotas;
-use crate::broker::standard_authorizer::StandardAuthorizer;
-use crate::broker::{Broker, Common, Coordinators, MetadataManager, ReplicaManager};
-use crate::coordinators::producer_ids::ProducerIds;
-use crate::coordinators::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
-use crate::host::clock::WallClock;
-use crate::host::current::Current;
-use crate::host::events::{EventLog, MetadataEvent, StorageEvent};
-use crate::host::fault::{NodeFault, RegistrationFault, StartFault};
-use crate::host::health::Health;
-use crate::host::peers::Peers;
-use crate::host::random::SharedRng;
-use crate::host::workers::Workers;
+use crate::broker::Broker;
 use crate::lifecycle::boot::directories::{self, Directories, Unusable};
 use crate::lifecycle::boot::markers::Markers;
 use crate::lifecycle::boot::{self, markers, partitions};
@@ -42,29 +54,6 @@ use crate::lifecycle::registration::controller_registration::ControllerRegistrat
 use crate::lifecycle::registration::{Lifecycle, Phase};
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::lifecycle::scrubber::Scrubber;
-use crate::metadata::controller::QuorumController;
-use crate::metadata::controller_channel::ControllerChannel;
-use crate::metadata::fetcher::{MetadataFetcher, Replica};
-use crate::metadata::image::ImageCell;
-use crate::metadata::loader::MetadataLoader;
-use crate::metadata::loader::load::Loaded;
-use crate::metadata::raft_client::RaftClient;
-use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::directory::balancer::Balancer;
-use crate::partitions::directory::moves::Moves;
-use crate::partitions::log_states::LogStates;
-use crate::partitions::remote::RemoteStorage;
-use crate::partitions::shares::Shares;
-use crate::partitions::{BatchLimits, Partitions, PlannedReplicas, internal_topics};
-use crate::replication::doubt::Doubt;
-use crate::replication::fetchers::Fetchers;
-use crate::replication::follower_waits::FollowerWaits;
-use crate::replication::isolation::Isolation;
-use crate::replication::isr_changes::IsrChanges;
-use crate::waiting::gather::Wakes;
-use crate::waiting::request_memory::RequestMemory;
-use crate::waiting::slow_work::SlowWorkQueue;
-use crate::waiting::timers::Timers;
 
 /// State with which the broker opens its partitions.
 pub(super) struct Starting {
@@ -144,8 +133,8 @@ impl Node {
         let controller = Arc::new(controller);
         let peers = Arc::new(Peers::default());
         let fetcher = Arc::new(Mutex::new(metadata_fetcher(directories, &settings, &raft)));
-        let controller_channel =
-            Arc::new(ControllerChannel::new(controller.clone(), fetcher.clone(), peers.clone()));
+        let quorum = OwnQuorum { controller: controller.clone(), fetcher: fetcher.clone() };
+        let controller_channel = Arc::new(ControllerChannel::new(Box::new(quorum), peers.clone()));
         let common = Arc::new(Common {
             static_settings: settings.clone(),
             controller_channel,
@@ -158,21 +147,8 @@ impl Node {
             host: host(peers, clock, rng, events),
             is_stopping: AtomicBool::new(false),
         });
-        let coordinators = Arc::new(coordinators(common.clone()));
-        let replicas =
-            Arc::new(replica_manager(directories, &settings, common.clone(), coordinators.clone()));
-        let metadata = MetadataManager {
-            common: common.clone(),
-            raft,
-            loader,
-            controller,
-            fetcher,
-            requested_topics: Mutex::default(),
-            refused_topics: Default::default(),
-            uncreated_topics: Mutex::default(),
-            resignations: AtomicUsize::new(0),
-        };
-        let broker = Broker { common, telemetry: Default::default(), metadata, replicas, coordinators };
+        let metadata = MetadataManager::new(common, raft, loader, controller, fetcher);
+        let broker = Broker::new(metadata, directories.data().to_vec(), !directories.unusable.is_empty());
         Node {
             broker: Arc::new(broker),
             directories: directories.all.clone(),
@@ -254,7 +230,7 @@ impl Node {
         let pending_actions = self.broker.metadata.loader.between_steps(publish);
         self.deal_with(pending_actions, now, &mut wakes);
         self.resume_moves(now, &mut wakes);
-        crate::tiering::start(&self.broker.replicas, &self.broker.coordinators);
+        klamm_node_tiering::start(&self.broker.local, &self.broker.coordinators);
         wakes.wake_all();
         self.lifecycle.lock().started();
     }
@@ -304,60 +280,6 @@ impl Node {
         drop(lifecycle);
         let is_active = self.broker.metadata.controller.is_active();
         (!is_active).then(|| self.broker.metadata.fetcher.lock().fault())
-    }
-}
-
-fn coordinators(common: Arc<Common>) -> Coordinators {
-    Coordinators {
-        common,
-        groups: GroupCoordinators::default(),
-        transactions: TransactionCoordinators::default(),
-        shares: ShareCoordinators::default(),
-        producer_ids: ProducerIds::default(),
-    }
-}
-
-fn replica_manager(
-    directories: &Directories,
-    settings: &Settings,
-    common: Arc<Common>,
-    coordinators: Arc<Coordinators>,
-) -> ReplicaManager {
-    let Host { store, tasks, clock, events, health, .. } = &common.host;
-    ReplicaManager {
-        remote: RemoteStorage::new(&settings.remote, store, tasks, clock, events, health),
-        remote_logs: Mutex::default(),
-        remote_counts_of_ended: Mutex::default(),
-        remote_starts: Mutex::default(),
-        common,
-        coordinators,
-        partitions: Partitions::new(settings.limits.producer_ids),
-        directories: directories.data().to_vec(),
-        some_unusable: !directories.unusable.is_empty(),
-        log_states: LogStates::default(),
-        unsynced_topics: Default::default(),
-        doubt: Doubt::default(),
-        isolation: Isolation::default(),
-        planned: PlannedReplicas::default(),
-        strays: Default::default(),
-        links: Default::default(),
-        moves: Moves::default(),
-        balancer: Balancer::default(),
-        compactions: Mutex::default(),
-        fetchers: Fetchers::default(),
-        follower_waits: FollowerWaits::default(),
-        isr_changes: IsrChanges::default(),
-        isr_log: Default::default(),
-        fetch_sessions: RwLock::new(FetchSessionCache::new(
-            settings.fetch.session_cache_slots.max(0) as usize,
-            settings.limits.fetch_session_partitions,
-        )),
-        shares: Shares::new(settings.groups.share.index_memory_max),
-        idle_changes: Arc::default(),
-        batch_limits: BatchLimits {
-            decompressed_max: settings.limits.decompressed_batch,
-            rewritten_max: settings.limits.rewritten_batch,
-        },
     }
 }
 

@@ -5,12 +5,12 @@ use std::sync::atomic::Ordering;
 use klamm_base::{Mono, Now};
 use klamm_metadata::durability::has_unconfirmed_isr;
 use klamm_metadata::image::BrokerRegistration;
+use klamm_node_data::partitions::directory::checkpoints;
+use klamm_node_host::fault::NodeFault;
+use klamm_node_host::waiting::gather::Wakes;
 use klamm_raft::Event;
 
 use super::Node;
-use crate::host::fault::NodeFault;
-use crate::partitions::directory::checkpoints;
-use crate::waiting::gather::Wakes;
 
 /// Maximum number of deleted logs whose files a stop removes. Each may take the disk milliseconds; the next start removes
 /// the others.
@@ -27,7 +27,7 @@ impl Node {
     /// and then calls [`Node::stop`].
     pub fn begin_controlled_shutdown(&self, now: Now) {
         self.lifecycle.lock().begin_controlled_shutdown(now.mono);
-        self.broker.replicas.shares.begin_stop();
+        self.broker.queues.shares.begin_stop();
         self.heartbeat_at_once();
     }
 

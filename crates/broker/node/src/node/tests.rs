@@ -12,20 +12,20 @@ use klamm_log::{DirKind, Writes};
 use klamm_metadata::batch::{self, Stamp};
 use klamm_metadata::records::{NoOpRecord, PartitionChangeRecord, PartitionRecord, TopicRecord};
 use klamm_metadata::{Decision, VersionedRecord};
+use klamm_node_coordinators::TRANSACTION_STATE_TOPIC;
+use klamm_node_data::partitions::TransactionCheck;
+use klamm_node_host::clock::WallClock;
+use klamm_node_host::peers::Peer;
+use klamm_node_host::waiting::gather::{Gather, Wakes};
+use klamm_node_host::workers::OneWorker;
 use klamm_raft::{Event, OffsetAndEpoch};
 use klamm_records::{EndTxnMarker, end_txn_batch};
 use klamm_sim::SimNode;
 use klamm_wire::{AllocateProducerIdsRequest, AllocateProducerIdsResponse, ApiKey};
 
 use super::{Node, NodeOptions};
-use crate::coordinators::TRANSACTION_STATE_TOPIC;
-use crate::host::clock::WallClock;
-use crate::host::peers::Peer;
-use crate::host::workers::OneWorker;
 use crate::lifecycle::registration::requests::{broker_registration, heartbeat};
 use crate::lifecycle::registration::{Phase, RequestedState};
-use crate::partitions::TransactionCheck;
-use crate::waiting::gather::{Gather, Wakes};
 
 const NOW: Now = Now { mono: Mono::ZERO, wall_ms: 1_700_000_000_000 };
 

@@ -6,9 +6,9 @@
 use std::sync::atomic::Ordering;
 
 use klamm_base::{Mono, Now};
+use klamm_node_host::waiting::gather::Wakes;
 
 use super::Node;
-use crate::waiting::gather::Wakes;
 
 /// A part with its next time, and what it does then: nothing if that is later than `now`.
 struct Timed {
@@ -26,8 +26,8 @@ const PARTS: [Timed; 11] = [
         },
     },
     Timed {
-        next_due: |node| node.broker.replicas.shares.next_due(),
-        advance: |node, now| node.broker.replicas.shares.advance(now.mono),
+        next_due: |node| node.broker.queues.shares.next_due(),
+        advance: |node, now| node.broker.queues.shares.advance(now.mono),
     },
     Timed {
         next_due: |node| node.broker.coordinators.shares.next_due(),
@@ -97,7 +97,10 @@ const CHORES: [Timed; 9] = [
         // A broker without a controller keeps asking for one, and this runs with each attempt.
         next_due: |_| Mono::NEVER,
         advance: |node, now| {
-            node.broker.replicas.check_isolation(!node.broker.metadata.is_outdated(now.mono), now.mono)
+            node.broker.replicas.check_isolation(
+                !node.broker.metadata.common.controller_channel.is_outdated(now.mono),
+                now.mono,
+            )
         },
     },
     Timed {

@@ -83,3 +83,45 @@ fn inner_fields(ty: &Type) -> Vec<Field> {
         _ => Vec::new(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The names of the private fields of a type, at any depth.
+    fn own_fields(ty: &Type) -> Vec<&'static str> {
+        match ty {
+            Type::Array(element) => own_fields(element),
+            Type::Struct(schema) => own_among(schema.fields),
+            _ => Vec::new(),
+        }
+    }
+
+    fn own_among(fields: &[FieldSchema]) -> Vec<&'static str> {
+        let own = fields.iter().filter(|field| field.tag >= Some(OWN_TAG)).map(|field| field.name);
+        own.chain(fields.iter().flat_map(|field| own_fields(field.ty))).collect()
+    }
+
+    #[test]
+    fn one_page_lists_all_private_fields() {
+        let page =
+            std::fs::read_to_string(crate::root().join("docs/internals/protocol-extensions.md")).unwrap();
+        let mut missing = Vec::new();
+        let mut count = 0;
+        for message in registries() {
+            let name = message.schema.name();
+            let column = if name.ends_with("Response") { 3 } else { 2 };
+            let start = format!("| {} |", name.trim_end_matches("Request").trim_end_matches("Response"));
+            let rows = page.lines().filter(|line| line.starts_with(&start));
+            let listed: String = rows.filter_map(|row| row.split('|').nth(column)).collect();
+            for field in own_among(message.schema.body.fields) {
+                count += 1;
+                if !listed.contains(&format!("`{field}`")) {
+                    missing.push(format!("{name}.{field}"));
+                }
+            }
+        }
+        assert_eq!(missing, [""; 0]);
+        assert!(count >= 46, "only {count} fields were found");
+    }
+}

@@ -96,15 +96,26 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency]) -> Findings {
         match imported {
             // A crate's own tests may enable a feature of it.
             Some(imported) if imported.name == entry.name && dependency.table == Table::Dev => {}
-            // Tests and examples of the binary use the libraries, requests, the format of batches, the HTTP server and schemas.
+            // Tests and examples of the binary use the libraries, requests, the format of batches, the HTTP server, schemas
+            // and the table of settings.
             Some(imported)
                 if entry.name == "klamm"
-                    && ["base", "wire", "client", "client-core", "records", "http", "schema", "streams"]
-                        .contains(&imported.name)
+                    && [
+                        "base",
+                        "wire",
+                        "client",
+                        "client-core",
+                        "records",
+                        "http",
+                        "schema",
+                        "settings",
+                        "streams",
+                    ]
+                    .contains(&imported.name)
                     && dependency.table == Table::Dev => {}
             // Tests may use the simulator and the helpers for tests, which are not shipped.
             Some(imported)
-                if ["sim", "testing", "debezium-judge"].contains(&imported.name)
+                if ["sim", "testing", "offered", "debezium-judge"].contains(&imported.name)
                     && dependency.table == Table::Dev => {}
             // Real servers judge the parser of DDL.
             Some(imported)

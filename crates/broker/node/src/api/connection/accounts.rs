@@ -9,11 +9,10 @@ use std::sync::Arc;
 use klamm_config::sasl::Secret;
 use klamm_metadata::records::UserScramCredentialRecord;
 use klamm_metadata::{MetadataImage, MetadataRecord};
+use klamm_node_quorum::MetadataManager;
 use klamm_security::sasl::scram::Hash;
 use klamm_security::sasl::{Accounts, ScramCredential, TokenLogin};
 use klamm_security::token::TokenKey;
-
-use crate::broker::MetadataManager;
 
 pub struct ClusterAccounts<'a> {
     metadata: &'a MetadataManager,

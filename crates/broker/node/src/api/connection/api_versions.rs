@@ -13,24 +13,31 @@ use std::sync::OnceLock;
 
 use klamm_base::ErrorCode;
 use klamm_metadata::feature::KRAFT_VERSION;
+use klamm_node_admin::telemetry::{Telemetry, note_software};
+use klamm_node_host::Common;
+use klamm_node_host::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use klamm_node_host::image::ImageView;
+use klamm_node_host::request::{ListenerRole, RequestContext};
+use klamm_node_quorum::MetadataManager;
 use klamm_wire::api_versions::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse};
 
-use crate::api::telemetry::note_software;
-use crate::api::{Api, Authorization, Cost, Listeners, Owner, TABLE, handler};
-use crate::broker::telemetry::Telemetry;
-use crate::broker::{Common, MetadataManager};
-use crate::host::request::{ListenerRole, RequestContext};
-use crate::metadata::image::ImageView;
+use crate::api::{AnyApi, TABLE};
+use crate::broker::Broker;
 
-pub const API: Api = Api {
+pub static API: Api<Broker> = Api {
     key: ApiKey::ApiVersions,
     versions: 0..=5,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorization: Authorization::None,
     cost: Cost::Request,
-    handler: handler!(metadata, telemetry, |context, request| handle(metadata, telemetry, context, request)),
+    handler: handler!(broker, |context, request| handle(
+        &broker.metadata,
+        &broker.telemetry,
+        context,
+        request
+    )),
 };
 
 /// First version with the client's software and with features.
@@ -140,7 +147,7 @@ fn limit_to_controllers(rows: &mut [ApiVersion], image: &ImageView) {
     }
 }
 
-fn row(api: &Api, role: ListenerRole) -> ApiVersion {
+fn row(api: &AnyApi, role: ListenerRole) -> ApiVersion {
     // Without version 0 of Produce, librdkafka assumes that the broker does not support compression (KAFKA-18659).
     let from_zero = api.key == ApiKey::Produce && role == ListenerRole::Broker;
     ApiVersion {

@@ -1,14 +1,15 @@
 //! Passes a client's tokens to its session, and ends connections whose authentication has failed.
 
 use klamm_base::Now;
+use klamm_node_host::Common;
+use klamm_node_host::outcome::{CloseReason, RequestOutcome};
+use klamm_node_host::request::{Connection, Principal};
+use klamm_node_host::sasl_state::SaslState;
+use klamm_node_host::waiting::gather::Gather;
+use klamm_node_quorum::MetadataManager;
 use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext};
 
 use super::accounts::ClusterAccounts;
-use crate::broker::{Common, MetadataManager};
-use crate::host::outcome::{CloseReason, RequestOutcome};
-use crate::host::request::{Connection, Principal};
-use crate::host::sasl_state::SaslState;
-use crate::waiting::gather::Gather;
 
 /// The token for the client, if there is one, and the lifetime of the session that begins with it.
 pub struct Accepted {
@@ -38,7 +39,7 @@ pub fn take_token(
             Ok(Accepted { token: last_token, lifetime_ms })
         }
     });
-    accepted.inspect_err(|_| metadata.refused_login(connection))
+    accepted.inspect_err(|_| metadata.common.refused_login(connection))
 }
 
 /// Closes the connection after `answer`, once `connection.failed.authentication.delay.ms` has passed. The delay is counted

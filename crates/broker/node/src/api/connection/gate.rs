@@ -9,15 +9,15 @@
 
 use bytes::Bytes;
 use klamm_base::{ErrorCode, Now};
+use klamm_node_host::api::{Response, encode};
+use klamm_node_host::outcome::{CloseReason, Reply, RequestOutcome};
+use klamm_node_host::request::Connection;
+use klamm_node_quorum::MetadataManager;
 use klamm_security::sasl::Expectation;
 use klamm_wire::{ApiKey, ApiVersionsResponse};
 
 use super::api_versions;
 use super::exchange::{Accepted, fail, take_token};
-use crate::api::call::{Response, encode};
-use crate::broker::MetadataManager;
-use crate::host::outcome::{CloseReason, Reply, RequestOutcome};
-use crate::host::request::Connection;
 
 /// The response to a frame that must not go on to its API.
 pub async fn stop(

@@ -3,26 +3,25 @@
 //! From version 1 on, the last response says when the client has to authenticate itself again.
 
 use klamm_base::ErrorCode;
+use klamm_node_host::api::{Api, Authorization, Call, Cost, Handler, Listeners, Owner, Undecoded};
+use klamm_node_host::outcome::RequestOutcome;
+use klamm_node_quorum::MetadataManager;
 use klamm_wire::{ApiKey, SaslAuthenticateRequest, SaslAuthenticateResponse};
 
 use super::exchange::{Accepted, fail, take_token};
-use crate::api::call::{Call, Undecoded};
-use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
-use crate::host::outcome::RequestOutcome;
 
-pub const API: Api = Api {
+pub static API: Api<MetadataManager> = Api {
     key: ApiKey::SaslAuthenticate,
     versions: 0..=2,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorization: Authorization::None,
     cost: Cost::Request,
-    handler: Handler::Boxed(|call| Box::pin(handle(call))),
+    handler: Handler(|metadata, call| Box::pin(handle(metadata, call))),
 };
 
-async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
+async fn handle(metadata: &MetadataManager, mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslAuthenticateRequest = call.decode()?;
-    let metadata = &call.broker.metadata;
     let connection = &*call.context.connection;
     let now = call.context.now;
     let Some(sasl) = connection.sasl.as_deref().filter(|sasl| sasl.is_exchanging_tokens()) else {

@@ -4,27 +4,26 @@
 //! respond with ILLEGAL_SASL_STATE, and so does a session that needs no further authentication.
 
 use klamm_base::ErrorCode;
+use klamm_node_host::Common;
+use klamm_node_host::api::{Api, Authorization, Call, Cost, Handler, Listeners, Owner, Undecoded};
+use klamm_node_host::outcome::RequestOutcome;
 use klamm_security::sasl::Handshake;
 use klamm_wire::{ApiKey, SaslHandshakeRequest, SaslHandshakeResponse};
 
 use super::exchange::fail;
-use crate::api::call::{Call, Undecoded};
-use crate::api::{Api, Authorization, Cost, Handler, Listeners, Owner};
-use crate::host::outcome::RequestOutcome;
 
-pub const API: Api = Api {
+pub static API: Api<Common> = Api {
     key: ApiKey::SaslHandshake,
     versions: 0..=1,
     owner: Owner::Node,
     listeners: Listeners::BOTH,
     authorization: Authorization::None,
     cost: Cost::Request,
-    handler: Handler::Boxed(|call| Box::pin(handle(call))),
+    handler: Handler(|common, call| Box::pin(handle(common, call))),
 };
 
-async fn handle(mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
+async fn handle(common: &Common, mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
     let request: SaslHandshakeRequest = call.decode()?;
-    let common = &call.broker.common;
     let context = call.context;
     let outcome = |error: ErrorCode, mechanisms| {
         call.answer(SaslHandshakeResponse { error_code: error.code(), mechanisms })

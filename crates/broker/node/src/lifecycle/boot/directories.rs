@@ -19,12 +19,12 @@ use klamm_base::rng::{Rng, random_uuid};
 use klamm_base::{Now, Uuid};
 use klamm_log::directory::metadata_dir;
 use klamm_log::{Disk, DiskFault, DiskOp, LogDir, LogFault, Malformed, MetaProperties};
+use klamm_node_data::partitions::Directory;
+use klamm_node_host::fault::StartFault;
+use klamm_node_host::random::SharedRng;
 use klamm_settings::Settings;
 
 use super::start_fault;
-use crate::host::fault::StartFault;
-use crate::host::random::SharedRng;
-use crate::partitions::Directory;
 
 /// All directories that can be used, locked and identified.
 pub struct Directories {

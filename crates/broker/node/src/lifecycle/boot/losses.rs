@@ -1,16 +1,16 @@
-//! Finds the replicas that lack records at the start: see [`log_states`](crate::partitions::log_states).
+//! Finds the replicas that lack records at the start: see [`log_states`](klamm_node_data::partitions::log_states).
 
 use klamm_base::{TopicIdPartition, TopicPartition, Uuid};
 use klamm_log::{LogFault, Malformed, Recovery};
 use klamm_metadata::{LogState, MetadataImage};
+use klamm_node_host::events::StorageEvent;
+use klamm_node_host::fault::StartFault;
+use klamm_node_host::health::{Failure, Function, Level};
 use klamm_records::BatchFault;
 
 use super::directories::Directories;
 use super::start_fault;
 use crate::broker::Broker;
-use crate::host::events::StorageEvent;
-use crate::host::fault::StartFault;
-use crate::host::health::{Failure, Function, Level};
 use crate::lifecycle::housekeeping::HOUR_MS;
 
 /// What the start has found of one log.

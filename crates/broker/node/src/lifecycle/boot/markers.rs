@@ -5,10 +5,10 @@
 //! and a power cut has restored the marker.
 
 use klamm_log::Shutdown;
+use klamm_node_host::fault::StartFault;
 
 use super::directories::Directories;
 use super::start_fault;
-use crate::host::fault::StartFault;
 
 /// State of the data directories after the last process.
 #[derive(Clone, Debug, PartialEq, Eq)]

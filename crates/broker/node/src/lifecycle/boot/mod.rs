@@ -20,13 +20,13 @@ use std::sync::Arc;
 use klamm_base::Now;
 use klamm_base::rng::random_uuid;
 use klamm_log::{DirKind, LogFault};
+use klamm_node_data::partitions::Directory;
+use klamm_node_host::fault::{LoadFault, StartFault};
+use klamm_node_host::random::SharedRng;
+use klamm_node_quorum::loader::load::{self, Load};
+use klamm_node_quorum::raft_client::metadata_log::metadata_partition;
 use klamm_settings::Settings;
 
-use crate::host::fault::{LoadFault, StartFault};
-use crate::host::random::SharedRng;
-use crate::metadata::loader::load::{self, Load};
-use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::Directory;
 use directories::Directories;
 
 /// Loads the metadata from snapshot, log and quorum-state.

@@ -25,6 +25,13 @@ use klamm_log::{
 };
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
+use klamm_node_data::partitions::directory::deletion_queue::DeletionQueue;
+use klamm_node_data::partitions::directory::{CHECKPOINTS, checkpoints, placement};
+use klamm_node_data::partitions::{Directory, Partition, acknowledge, log_config};
+use klamm_node_host::events::{DiskEvent, StorageEvent};
+use klamm_node_host::fault::StartFault;
+use klamm_node_host::workers::Workers;
+use klamm_node_quorum::raft_client::metadata_log::metadata_partition;
 use klamm_replica::Acknowledge;
 use klamm_settings::TopicConfig;
 
@@ -33,15 +40,8 @@ use super::losses::{self, Found};
 use super::markers::Markers;
 use super::start_fault;
 use crate::broker::Broker;
-use crate::host::events::{DiskEvent, StorageEvent};
-use crate::host::fault::StartFault;
-use crate::host::workers::Workers;
 use crate::lifecycle::replicas::DirectoryFault;
 use crate::lifecycle::topic_configs::TopicConfigs;
-use crate::metadata::raft_client::metadata_log::metadata_partition;
-use crate::partitions::directory::deletion_queue::DeletionQueue;
-use crate::partitions::directory::{CHECKPOINTS, checkpoints, placement};
-use crate::partitions::{Directory, Partition, acknowledge, log_config};
 
 /// Number of logs for each thread of a recovery, and the maximum number of these threads.
 const LOGS_PER_THREAD: usize = 5_000;
@@ -464,7 +464,7 @@ impl Opening<'_> {
             let partition = partition.clone();
             self.broker
                 .common
-                .log(crate::host::events::CompactionEvent::RemovalsReset { dir: dir(), partition });
+                .log(klamm_node_host::events::CompactionEvent::RemovalsReset { dir: dir(), partition });
         }
         if recovery.dropped_segments > 0 {
             let partition = partition.clone();

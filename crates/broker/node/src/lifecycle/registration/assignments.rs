@@ -12,12 +12,12 @@
 use std::collections::BTreeMap;
 
 use klamm_base::{ErrorCode, Mono, TopicIdPartition, Uuid};
+use klamm_node_host::waiting::scheduled::{HasDeadline, Scheduled};
 use klamm_wire::assign_replicas_to_dirs::request::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
 
 use super::attempts::Attempts;
 use crate::lifecycle::replicas::Misplaced;
-use crate::waiting::scheduled::{HasDeadline, Scheduled};
 
 /// Maximum number of replicas in one request (Kafka: `AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST`).
 const ASSIGNMENTS_PER_REQUEST: usize = 2_250;

@@ -8,9 +8,9 @@
 //! | does not have a confirmed registration yet | after [`IMAGE_DELAY_MAX_MS`] |
 
 use klamm_base::Mono;
+use klamm_node_host::waiting::scheduled::{HasDeadline, Scheduled};
 
 use super::attempts::Attempts;
-use crate::waiting::scheduled::{HasDeadline, Scheduled};
 
 /// Maximum time from the response until the image of this node has the registration. If it has none then, the
 /// controller was unregistered.

@@ -7,6 +7,8 @@ use klamm_base::Uuid;
 use klamm_metadata::durability::broker_features;
 use klamm_metadata::feature::{LINKS, supported_features};
 use klamm_metadata::letter_case::IGNORES_CASE;
+use klamm_node_data::ReplicaManager;
+use klamm_node_data::partitions::Directory;
 use klamm_settings::Settings;
 use klamm_wire::broker_registration::{Feature, Listener};
 use klamm_wire::{
@@ -14,8 +16,7 @@ use klamm_wire::{
 };
 
 use super::{Incarnation, Phase, RequestedState};
-use crate::broker::{Broker, ReplicaManager};
-use crate::partitions::Directory;
+use crate::broker::Broker;
 
 /// Builds the ControllerRegistration of this node.
 pub fn controller_registration(

@@ -8,13 +8,13 @@ use klamm_base::{TopicIdPartition, TopicPartition};
 use klamm_log::format::partition_dir_name;
 use klamm_log::{DirKind, LogFault, PartitionDir, StrayNote};
 use klamm_metadata::image::{PartitionRegistration, TopicImage};
+use klamm_node_data::partitions::Partition;
+use klamm_node_data::partitions::directory::checkpoints;
+use klamm_node_data::partitions::directory::strays::Chosen;
+use klamm_node_host::events::DiskEvent;
+use klamm_node_host::waiting::gather::Wakes;
 
 use super::{DirectoryFault, ImageApplier};
-use crate::host::events::DiskEvent;
-use crate::partitions::Partition;
-use crate::partitions::directory::checkpoints;
-use crate::partitions::directory::strays::Chosen;
-use crate::waiting::gather::Wakes;
 
 impl ImageApplier<'_> {
     /// Gives up a log and renames its directory to `-stray`. Returns that, unless its log directory has failed.

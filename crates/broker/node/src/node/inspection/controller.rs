@@ -3,14 +3,17 @@
 use std::collections::BTreeMap;
 
 use klamm_base::Now;
+use klamm_node_coordinators::{
+    Coordinators, GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC,
+};
+use klamm_node_host::fault::RegistrationFault;
+use klamm_node_host::health::{Failure, Function, GRACE_MS, Level, sentence};
+use klamm_node_host::peer_faults::Silence;
+use klamm_node_host::peers::{Channel, Peer, Recipient};
+use klamm_node_quorum::MetadataManager;
 use klamm_wire::ApiVersionsRequest;
 
-use crate::broker::{Broker, Coordinators, MetadataManager};
-use crate::coordinators::{GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
-use crate::host::fault::RegistrationFault;
-use crate::host::health::{Failure, Function, GRACE_MS, Level, sentence};
-use crate::host::peer_faults::Silence;
-use crate::host::peers::{Channel, Peer};
+use crate::broker::Broker;
 use crate::lifecycle::registration::Phase;
 use crate::node::Node;
 
@@ -21,7 +24,8 @@ const PROBE_TIMEOUT_MS: u32 = 1_000;
 
 pub fn contact(node: &Node, silences: &BTreeMap<Peer, Silence>, now: Now) -> Option<Failure> {
     let Broker { common, metadata, .. } = &*node.broker;
-    let lost = metadata.is_outdated(now.mono).then(|| metadata.fetcher.lock().fault());
+    let lost =
+        metadata.common.controller_channel.is_outdated(now.mono).then(|| metadata.fetcher.lock().fault());
     let failure = node.registration_fault().or(lost).map(|fault| without_controller(&fault, silences));
     let failure = failure.or_else(|| {
         // The metadata may come from a bootstrap address, whereas all other requests go to the advertised one.
@@ -45,7 +49,13 @@ pub fn probe_voters(metadata: &MetadataManager, now: Now) {
     };
     for address in metadata.fetching_voters(now.wall_ms).into_values() {
         // The host notes the outcome among the faults of peers.
-        drop(metadata.common.host.peers.call(address, Channel::Health, PROBE_TIMEOUT_MS, request.clone()));
+        metadata.common.host.peers.send(
+            address,
+            Channel::Health,
+            PROBE_TIMEOUT_MS,
+            request.clone(),
+            Recipient::Discard,
+        );
     }
 }
 

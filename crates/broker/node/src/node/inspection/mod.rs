@@ -3,11 +3,10 @@
 //! report their attempts themselves.
 //!
 //! * `controller` – the contact with it, balancing, topics that it has refused; `replication` – other brokers
-//! * `storage` – disks, compaction, retention; `copies` – tiered storage, the backup, links
+//! * `storage` – disks, compaction, retention
 //! * `settings` – those without effect
 
 mod controller;
-mod copies;
 mod replication;
 mod settings;
 mod storage;
@@ -16,11 +15,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_base::{Mono, Now};
+use klamm_node_host::health::{Failure, Function, Reporter};
+use klamm_node_links::inspection as links;
+use klamm_node_tiering::inspection as tiering;
 
 use super::Node;
-use crate::host::health::{Failure, Function, Reporter};
 use crate::lifecycle::registration::Phase;
-pub(super) use replication::check_fetch;
 pub(super) use storage::{report_offline, report_postponed};
 
 /// The time between two visits of all partitions grows by a millisecond for each of these numbers of them.
@@ -86,9 +86,9 @@ impl Inspector {
         self.report(Function::Disks, storage::disks(&node, now));
         self.report(Function::InternalTopics, controller::internal_topics(broker, now));
         self.report(Function::Balancing, controller::balancing(broker));
-        self.report(Function::Uploads, copies::uploads(&broker.replicas, &partitions));
-        self.report(Function::Backup, copies::backup(&broker.replicas));
-        self.report(Function::Links, copies::links(&broker.replicas, now));
+        self.report(Function::Uploads, tiering::uploads(&broker.local, &partitions));
+        self.report(Function::Backup, tiering::backup(&broker.local));
+        self.report(Function::Links, links::failures(&broker.links, now));
         self.report(Function::Settings, settings::failures(common));
         self.report(Function::TopicSettings, settings::of_topics(common));
         self.next_visit = now.mono.plus_ms(partitions.len() as i64 / PARTITIONS_PER_MS);

@@ -3,19 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
+use klamm_node_data::ReplicaManager;
+use klamm_node_data::leader_responses::{SILENCE_MS, failure};
+use klamm_node_data::partitions::Partition;
+use klamm_node_host::Common;
+use klamm_node_host::events::IsrEvent;
+use klamm_node_host::fault::NODE_REMEDY;
+use klamm_node_host::health::{Failure, Function, GRACE_MS, sentence};
+use klamm_node_host::peer_faults::Silence;
+use klamm_node_host::peers::Peer;
 use klamm_replica::Follower;
-use klamm_wire::FetchResponse;
-
-use crate::broker::{Common, ReplicaManager};
-use crate::host::events::IsrEvent;
-use crate::host::fault::NODE_REMEDY;
-use crate::host::health::{Failure, Function, GRACE_MS, sentence};
-use crate::host::peer_faults::Silence;
-use crate::host::peers::{Peer, PeerFault};
-use crate::partitions::Partition;
-
-/// Time after which the controller has usually fenced a dead broker (`broker.session.timeout.ms`).
-const SILENCE_MS: i64 = 10_000;
 
 /// What the followers on this broker get from their leaders.
 #[derive(Default)]
@@ -74,10 +71,6 @@ impl Leaders {
     }
 }
 
-fn failure(id: i32, cause: String, remedy: &str) -> Failure {
-    Failure::new(format!("broker {id}"), cause, remedy).with_peer(id)
-}
-
 fn without_listener(common: &Common, id: i32) -> Failure {
     let listener = &common.static_settings.listeners.inter_broker;
     let cause =
@@ -118,28 +111,6 @@ fn refused(id: i32, address: &Peer, Refusal { first, error, count }: &Refusal) -
     let failure = Failure::new(format!("broker {id}"), cause, remedy).after_ms(GRACE_MS);
     // A follower stops because of its own log or metadata.
     if error.is_some() { failure.with_peer(id) } else { failure }
-}
-
-/// Reports a Fetch that has failed as a whole, although its leader has responded. No partition learns of that.
-pub fn check_fetch(common: &Common, id: i32, response: &Result<FetchResponse, PeerFault>) {
-    use ErrorCode as E;
-    let why = match response.as_ref().map(|it| E::from_code(it.error_code)) {
-        Ok(E::None | E::FetchSessionIdNotFound | E::InvalidFetchSessionEpoch) => return,
-        Err(PeerFault::Unreachable | PeerFault::Disconnected | PeerFault::TimedOut) => return,
-        Ok(error) => error.name(),
-        Err(PeerFault::UnsupportedVersion) => "it supports no suitable version",
-        Err(PeerFault::Malformed(_)) => "its responses are malformed",
-    };
-    let Some(address) = common.address_of(id) else { return };
-    let cause = format!("fetches from broker {id} at {address} fail: {why}");
-    let remedy =
-        "Check that this address in advertised.listeners leads to that broker's listener, and read its log.";
-    let lasts_ms = i64::from(common.settings().replication.fetch_backoff_ms) + SILENCE_MS;
-    common.host.health.observe(
-        Function::Replication,
-        failure(id, cause, remedy).after_ms(GRACE_MS),
-        lasts_ms,
-    );
 }
 
 pub fn log_isr_changes(replicas: &ReplicaManager) {

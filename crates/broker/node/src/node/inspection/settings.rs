@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use klamm_metadata::{Counted, NotApplied, not_applied};
+use klamm_node_host::Common;
+use klamm_node_host::health::{Failure, Level, sentence};
 use klamm_settings::{InternalTopic, Settings, SettingsFault, table};
-
-use crate::broker::Common;
-use crate::host::health::{Failure, Level, sentence};
 
 const MINIMUM: &str = "min.insync.replicas";
 /// Maximum number of topics that a failure names.

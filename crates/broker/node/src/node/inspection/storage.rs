@@ -4,15 +4,15 @@ use std::path::Path;
 
 use klamm_base::Now;
 use klamm_log::LogFault;
+use klamm_node_data::partitions::maintenance::inspection::Inspected;
+use klamm_node_data::partitions::troubles::Troubles;
+use klamm_node_data::partitions::{Directory, Partition};
+use klamm_node_host::Common;
+use klamm_node_host::events::{DiskEvent, StorageEvent};
+use klamm_node_host::health::{Failure, Function, Level};
 
-use crate::broker::Common;
-use crate::host::events::{DiskEvent, StorageEvent};
-use crate::host::health::{Failure, Function, Level};
 use crate::lifecycle::housekeeping::HOUR_MS;
 use crate::node::Node;
-use crate::partitions::maintenance::inspection::Inspected;
-use crate::partitions::troubles::Troubles;
-use crate::partitions::{Directory, Partition};
 
 /// The lines about disks have their remedies.
 const DISK_REMEDY: &str = "Stop no other broker until this is repaired.";

@@ -16,6 +16,8 @@ pub trait JsonStruct: Sized {
 macro_rules! json_struct {
     ($name:ident { $($field:ident),* }) => {
         impl $crate::codec::json::JsonStruct for $name {
+            // Inline functions are compiled only where they are used, which is in a few tests.
+            #[inline]
             fn put_fields(
                 &self,
                 _w: &mut $crate::codec::json::FieldWriter,
@@ -24,6 +26,7 @@ macro_rules! json_struct {
                 Ok(())
             }
 
+            #[inline]
             fn take_fields(
                 _r: &mut $crate::codec::json::FieldReader<'_>,
             ) -> Result<Self, $crate::codec::json::JsonFault> {

@@ -1,0 +1,107 @@
+//! AlterShareGroupOffsets (key 91), version 0: gives an empty share group new start offsets, and forgets its
+//! deliveries.
+
+use std::sync::Arc;
+
+use klamm_base::{ErrorCode, TopicIdPartition};
+use klamm_coordinator::group::share::partitions::StateStep;
+use klamm_coordinator::share::shard::contract::StateRefusal;
+use klamm_node_host::access::authorizer::{Operation, Resource, ResourceType};
+use klamm_node_host::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use klamm_node_host::request::RequestContext;
+use klamm_wire::alter_share_group_offsets::{
+    AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
+};
+use klamm_wire::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, ApiKey};
+
+use super::{check_group, group_state};
+use crate::Coordinators;
+
+pub static API: Api<Coordinators> = Api {
+    key: ApiKey::AlterShareGroupOffsets,
+    versions: 0..=0,
+    owner: Owner::GroupCoordinator,
+    listeners: Listeners::BROKER,
+    authorization: Authorization::Resources(&[
+        (Operation::Read, ResourceType::Group),
+        (Operation::Read, ResourceType::Topic),
+    ]),
+    cost: Cost::Request,
+    handler: handler!(coordinators, |context, request| handle(coordinators, context, request).await),
+};
+
+pub async fn handle(
+    coordinators: &Arc<Coordinators>,
+    context: &RequestContext,
+    request: AlterShareGroupOffsetsRequest,
+) -> AlterShareGroupOffsetsResponse {
+    match alter(coordinators, context, request).await {
+        Ok(responses) => AlterShareGroupOffsetsResponse { responses, ..Default::default() },
+        Err(StateRefusal { error, message }) => AlterShareGroupOffsetsResponse {
+            error_code: error.code(),
+            error_message: message,
+            ..Default::default()
+        },
+    }
+}
+
+async fn alter(
+    coordinators: &Arc<Coordinators>,
+    context: &RequestContext,
+    request: AlterShareGroupOffsetsRequest,
+) -> Result<Vec<AlterShareGroupOffsetsResponseTopic>, StateRefusal> {
+    let common = &coordinators.common;
+    check_group(common, context, Operation::Read, &request.group_id)?;
+    if request.group_id.is_empty() {
+        return Err(ErrorCode::InvalidGroupId.into());
+    }
+    let image = common.image.get();
+    let mut starts = Vec::new();
+    let mut responses = Vec::new();
+    for topic in request.topics {
+        let allowed = common.rights(context).check(Operation::Read, Resource::Topic(&topic.topic_name));
+        let topic_id = image.topic_id(&topic.topic_name);
+        let mut partitions = Vec::with_capacity(topic.partitions.len());
+        for requested in &topic.partitions {
+            let id = TopicIdPartition { topic_id, partition: requested.partition_index };
+            let error = match allowed {
+                Err(denied) => denied.into(),
+                Ok(()) if image.topics.partition(topic_id, id.partition).is_none() => {
+                    ErrorCode::UnknownTopicOrPartition
+                }
+                Ok(()) => ErrorCode::None,
+            };
+            if error.is_none() {
+                starts.push((id, requested.start_offset));
+            }
+            partitions.push(AlterShareGroupOffsetsResponsePartition {
+                partition_index: id.partition,
+                error_code: error.code(),
+                error_message: None,
+            });
+        }
+        responses.push(AlterShareGroupOffsetsResponseTopic {
+            partitions,
+            topic_id,
+            topic_name: topic.topic_name,
+        });
+    }
+    let owner = coordinators.clone();
+    let group_id = Arc::<str>::from(request.group_id);
+    let altering = async move {
+        let work = group_state::step(&owner, &group_id, StateStep::Alter(starts)).await?;
+        group_state::initialize(owner, group_id, work).await
+    };
+    // The change must end even if the client's connection is closed.
+    let outcomes = common.host.tasks.completing(Box::pin(altering)).await?;
+    for topic in &mut responses {
+        for result in topic.partitions.iter_mut().filter(|result| result.error_code == 0) {
+            let id = TopicIdPartition { topic_id: topic.topic_id, partition: result.partition_index };
+            if let Some(Err(refusal)) = outcomes.get(&id) {
+                result.error_code = refusal.error.code();
+                result.error_message = refusal.message.clone();
+            }
+        }
+    }
+    Ok(responses)
+}

@@ -1,0 +1,16 @@
+//! How an API is described and called. Each API has a file with its [`Api`] and its handler, in the crate that owns its
+//! state. `klamm_node::api::TABLE` lists them all.
+//!
+//! * `row` – the description; `call` – the body of a request, the handler and the response
+//! * [`usage`], [`mutations`] – what a request uses of its client's quotas
+
+mod call;
+pub mod mutations;
+mod row;
+pub mod usage;
+
+pub use call::{BoxedOutcome, Call, Handler, Response, Undecoded, encode};
+pub use row::{Api, Authorization, Cost, Listeners, Owner, Row};
+pub use usage::Usage;
+
+pub use crate::handler;

@@ -1,0 +1,225 @@
+//! The connection of a client, and the context of one request.
+
+use core::net::IpAddr;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use klamm_base::owned::{Mutex, RwLock};
+use klamm_base::time::Now;
+use klamm_security::sasl::{AuthenticationFailure, SaslListener};
+
+use super::sasl_state::SaslState;
+use crate::waiting::gather::{Gather, Wakes};
+use crate::waiting::slow_work::ProduceOrder;
+
+/// Replaces the number of the last heartbeat when the connection is closed.
+const CLOSED: u64 = u64::MAX;
+
+/// Role of a listener, which determines the APIs that it serves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListenerRole {
+    Broker,
+    Controller,
+}
+
+/// The identity of a client (Kafka: `KafkaPrincipal`).
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Principal {
+    /// `User`, unless the authentication defines other types.
+    pub kind: Arc<str>,
+    pub name: Arc<str>,
+}
+
+impl Principal {
+    /// `User:ANONYMOUS`, the client of a listener without authentication.
+    pub fn anonymous() -> Principal {
+        Principal::user("ANONYMOUS")
+    }
+
+    pub fn user(name: impl Into<Arc<str>>) -> Principal {
+        Principal { kind: "User".into(), name: name.into() }
+    }
+}
+
+/// One connection. The server creates it at accept, and passes it with each frame.
+#[derive(Debug)]
+pub struct Connection {
+    principal: RwLock<Principal>,
+    /// The client may only send requests about its authentication.
+    must_authenticate: AtomicBool,
+    is_token_authenticated: AtomicBool,
+    /// State of the authentication; `None` on listeners without SASL.
+    pub sasl: Option<Box<SaslState>>,
+    /// Name of the listener, for example `PLAINTEXT`. Responses contain the addresses of brokers on this listener.
+    pub listener: Arc<str>,
+    pub role: ListenerRole,
+    pub client_address: IpAddr,
+    /// 0 if the host has not set it.
+    pub client_port: u16,
+    /// Name and version of the client's software; only set while the broker takes metrics of clients.
+    pub software: OnceLock<Box<(String, String)>>,
+    /// A broker has forwarded the client's request in an Envelope (Kafka: `Request.isForwarded`).
+    pub is_forwarded: bool,
+    /// The node itself is the client, and has all rights.
+    pub is_own: bool,
+    /// Identifies the connection among those that have opened share sessions; 0 before.
+    pub share_number: AtomicU64,
+    /// The time of the locks that the client has last acquired in a share session; 0 before.
+    pub share_lock_ms: AtomicU32,
+    pub produce_order: ProduceOrder,
+    fetches_many: AtomicBool,
+    is_of_follower: AtomicBool,
+    /// The latest Fetch of the metadata log that had to wait.
+    fetch_wait: Mutex<Option<Arc<Gather>>>,
+    /// Number of the last heartbeat of a broker, 0 without one, or [`CLOSED`].
+    heartbeat: AtomicU64,
+}
+
+impl Connection {
+    pub fn new(
+        principal: Principal,
+        listener: Arc<str>,
+        role: ListenerRole,
+        client_address: IpAddr,
+    ) -> Connection {
+        Connection {
+            principal: RwLock::new(principal),
+            must_authenticate: AtomicBool::new(false),
+            is_token_authenticated: AtomicBool::new(false),
+            sasl: None,
+            listener,
+            role,
+            client_address,
+            client_port: 0,
+            software: OnceLock::new(),
+            is_forwarded: false,
+            is_own: false,
+            share_number: AtomicU64::new(0),
+            share_lock_ms: AtomicU32::new(0),
+            produce_order: ProduceOrder::default(),
+            fetches_many: AtomicBool::new(false),
+            is_of_follower: AtomicBool::new(false),
+            fetch_wait: Mutex::default(),
+            heartbeat: AtomicU64::new(0),
+        }
+    }
+
+    /// The host does not close the connection as idle within this time, because that would end its locks.
+    pub fn share_lock_ms(&self) -> u32 {
+        self.share_lock_ms.load(Ordering::Relaxed)
+    }
+
+    /// A connection whose client has to authenticate itself before it may send other requests.
+    pub fn unauthenticated(listener: Arc<str>, role: ListenerRole, client_address: IpAddr) -> Connection {
+        let connection = Connection::new(Principal::anonymous(), listener, role, client_address);
+        Connection { must_authenticate: AtomicBool::new(true), ..connection }
+    }
+
+    /// A connection whose client has to authenticate itself with one of the mechanisms of `sasl`.
+    pub fn with_sasl(
+        sasl: Arc<SaslListener>,
+        listener: Arc<str>,
+        role: ListenerRole,
+        client_address: IpAddr,
+    ) -> Connection {
+        let sasl = Some(Box::new(SaslState::new(sasl)));
+        Connection { sasl, ..Connection::unauthenticated(listener, role, client_address) }
+    }
+
+    /// The client has proved who it is, for the first time or again.
+    pub fn authenticated(&self, principal: Principal) {
+        *self.principal.write() = principal;
+        self.must_authenticate.store(false, Ordering::Release);
+    }
+
+    pub fn principal(&self) -> Principal {
+        self.principal.read().clone()
+    }
+
+    /// True until the client has authenticated itself for the first time.
+    pub fn must_authenticate(&self) -> bool {
+        self.must_authenticate.load(Ordering::Acquire)
+    }
+
+    /// Whether the client has logged in with a delegation token of its principal.
+    pub fn is_token_authenticated(&self) -> bool {
+        self.is_token_authenticated.load(Ordering::Acquire)
+    }
+
+    pub fn set_token_authenticated(&self, is_token: bool) {
+        self.is_token_authenticated.store(is_token, Ordering::Release);
+    }
+
+    /// Whether the next frame must have a token of SASL. After SaslHandshake in version 0, it has no header and may begin
+    /// with a password.
+    pub fn is_exchanging_tokens(&self) -> bool {
+        self.sasl.as_ref().is_some_and(|sasl| sasl.is_exchanging_tokens())
+    }
+
+    /// The failure of the authentication, if the client has closed the connection without waiting for the error.
+    pub fn abandoned_authentication(&self) -> Option<AuthenticationFailure> {
+        self.sasl.as_ref()?.change(|session| session.abandoned())
+    }
+
+    /// Whether the client may have a fetch session with thousands of partitions, so that each of its fetches takes long.
+    pub fn fetches_many(&self) -> bool {
+        self.fetches_many.load(Ordering::Relaxed)
+    }
+
+    pub fn note_fetches_many(&self) {
+        self.fetches_many.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether another node has opened the connection: a connection to the controller's listener, or a broker that has
+    /// sent a Fetch as a follower. Its requests wait for nothing that clients use up.
+    pub fn is_of_node(&self) -> bool {
+        (self.role == ListenerRole::Controller && !self.is_forwarded && !self.must_authenticate())
+            || self.is_of_follower()
+    }
+
+    pub fn is_of_follower(&self) -> bool {
+        self.is_of_follower.load(Ordering::Relaxed)
+    }
+
+    /// A broker has sent a Fetch as a follower.
+    pub fn note_follower(&self) {
+        self.is_of_follower.store(true, Ordering::Relaxed);
+    }
+
+    /// Stores the number of a broker's heartbeat. Returns false if the connection is closed.
+    pub fn note_heartbeat(&self, number: u64) -> bool {
+        self.heartbeat.fetch_max(number, Ordering::AcqRel) != CLOSED
+    }
+
+    /// Marks the connection as closed, and returns the number of its last heartbeat.
+    pub fn note_closed(&self) -> Option<u64> {
+        Some(self.heartbeat.swap(CLOSED, Ordering::AcqRel)).filter(|number| !matches!(*number, 0 | CLOSED))
+    }
+
+    /// A Fetch of the metadata log begins to wait for records.
+    pub fn begin_fetch_wait(&self, wait: Arc<Gather>) {
+        *self.fetch_wait.lock() = Some(wait);
+    }
+
+    /// Makes a waiting Fetch of the metadata log respond at once. Call it when another request has arrived behind it,
+    /// which may be a Vote or a heartbeat.
+    pub fn end_fetch_wait(&self) {
+        if let Some(wait) = self.fetch_wait.lock().take() {
+            let mut wakes = Wakes::default();
+            wait.interrupt(&mut wakes);
+            wakes.wake_all();
+        }
+    }
+}
+
+/// A request without its body.
+#[derive(Clone, Debug)]
+pub struct RequestContext {
+    pub connection: Arc<Connection>,
+    pub api_key: klamm_wire::ApiKey,
+    pub api_version: i16,
+    pub correlation_id: i32,
+    pub client_id: Option<String>,
+    /// When the server passed the frame to the node.
+    pub now: Now,
+}

@@ -1,0 +1,63 @@
+//! Applies a point that the copies have reached: group offsets, then the recovery point, then log starts.
+
+use std::collections::BTreeMap;
+
+use klamm_base::TopicIdPartition;
+use klamm_link::fault::Fault;
+use klamm_link::{definition, topic_settings};
+use klamm_wire::link::{AwaitedPartition, ProgressQuery};
+
+use super::point::{LogStarts, Point};
+use super::state::Rounds;
+use crate::queries::progress;
+
+/// Interval at which all log starts are sent again, because a new leader may not have received them.
+const LOG_STARTS_INTERVAL_MS: i64 = 60_000;
+
+impl Rounds {
+    pub(super) async fn apply(&mut self, point: Point) -> Result<(), Fault> {
+        let time_ms = point.round.time_ms;
+        let must_repeat = self.is_promoting();
+        self.committer.commit_groups(&self.link, &point.round.offsets, &point.ids, must_repeat).await?;
+        if point.round.lacks_groups {
+            return Ok(());
+        }
+        self.committer.store_recovery_point(&self.link, time_ms).await?;
+        self.status.recovery_point_ms = time_ms;
+        self.raise_log_starts(&point).await;
+        Ok(())
+    }
+
+    /// A leader confirms a log start when it is durable, which is usually in the next round.
+    async fn raise_log_starts(&mut self, point: &Point) {
+        let time_ms = point.round.time_ms;
+        if time_ms - self.log_starts.since_ms > LOG_STARTS_INTERVAL_MS {
+            self.log_starts = LogStarts { since_ms: time_ms, confirmed: BTreeMap::new() };
+        }
+        let confirmed = &mut self.log_starts.confirmed;
+        let mut partitions = Vec::new();
+        for (spans, (name, &topic_id)) in point.round.topics.values().zip(&point.ids) {
+            if !topic_settings::copies_log_starts(self.link.definition(), name) {
+                continue;
+            }
+            for (index, span) in (0..).zip(spans).filter(|(_, span)| span.log_start > 0) {
+                if confirmed.insert(TopicIdPartition { topic_id, partition: index }, span.log_start)
+                    != Some(span.log_start)
+                {
+                    partitions.push(AwaitedPartition {
+                        topic_id,
+                        index,
+                        log_start: span.log_start,
+                        ..Default::default()
+                    });
+                }
+            }
+        }
+        let query = ProgressQuery { round: time_ms, recovery_point_ms: time_ms, partitions };
+        for (behind, _) in
+            progress::ask(&self.link.links, &definition::id_of(self.link.definition()), query).await
+        {
+            confirmed.remove(&TopicIdPartition { topic_id: behind.topic_id, partition: behind.index });
+        }
+    }
+}

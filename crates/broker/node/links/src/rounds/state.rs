@@ -1,0 +1,91 @@
+//! What the rounds of a link remember, and the status that they show.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use klamm_link::fault::Fault;
+use klamm_link::rounds::History;
+use klamm_link::selection::Selection;
+use klamm_wire::link::{RoundsStatus, SourceTopicStatus};
+
+use super::faults::Faults;
+use super::offsets::Committer;
+use super::point::{self, Point};
+use super::topics::TopicKeeper;
+use crate::Link;
+use crate::health::FaultReporter;
+
+pub struct Rounds {
+    pub link: Link,
+    pub selection: Selection,
+    pub history: History,
+    /// The groups whose offsets the last round has read, or has missed.
+    pub groups: BTreeSet<String>,
+    pub keeper: TopicKeeper,
+    pub committer: Committer,
+    /// The point that waits for the copies, and the newest one after it.
+    pub awaited: Option<Point>,
+    pub newest: Option<Point>,
+    /// The log starts that the copies are known to have.
+    pub log_starts: point::LogStarts,
+    pub status: RoundsStatus,
+    /// The faults of the last round, and of the last point.
+    pub faults: Faults,
+    pub point_fault: Option<Fault>,
+    pub later_offsets: BTreeMap<String, i64>,
+    /// The number of partitions and groups that the last round has read.
+    pub cost: usize,
+    health: FaultReporter,
+}
+
+impl Rounds {
+    pub fn new(link: &Link, committer: Committer, recovery_point_ms: i64) -> Rounds {
+        // The controller has checked the patterns. One of a later version selects nothing, and linked topics stay.
+        let selection = Selection::of(link.definition()).unwrap_or_default();
+        Rounds {
+            link: link.clone(),
+            selection,
+            history: History::default(),
+            groups: BTreeSet::new(),
+            keeper: TopicKeeper::default(),
+            committer,
+            awaited: None,
+            newest: None,
+            log_starts: point::LogStarts::default(),
+            status: RoundsStatus { recovery_point_ms, ..RoundsStatus::default() },
+            faults: Faults::default(),
+            point_fault: None,
+            later_offsets: BTreeMap::new(),
+            cost: 0,
+            health: FaultReporter::new(link, "its rounds"),
+        }
+    }
+
+    pub fn is_promoting(&self) -> bool {
+        self.link.common().host.clock.mono() < *self.link.running.promoting_until.lock()
+    }
+
+    /// Makes the status visible, and reports the faults.
+    pub fn publish(&mut self) {
+        let name = &self.link.definition().name;
+        let of_link = self.faults.of_link.iter().chain(&self.point_fault);
+        let mut names: BTreeSet<&String> =
+            self.faults.of_topics.keys().chain(self.later_offsets.keys()).collect();
+        names.extend(self.history.topics());
+        let topics = names.into_iter().map(|topic| SourceTopicStatus {
+            name: topic.clone(),
+            changed_ms: self.history.changed_ms(topic).unwrap_or(-1),
+            later_offsets: self.later_offsets.get(topic).copied().unwrap_or(0),
+            fault: self
+                .faults
+                .of_topics
+                .get(topic)
+                .map(|fault| fault.report(name, topic))
+                .unwrap_or_default(),
+        });
+        let faults = of_link.clone().map(|fault| fault.report(name, "")).collect();
+        *self.link.running.rounds.lock() =
+            Some(RoundsStatus { faults, topics: topics.collect(), ..self.status.clone() });
+        let of_topics = self.faults.of_topics.iter().map(|(topic, fault)| (topic.as_str(), fault));
+        self.health.note(&self.link, of_link.map(|fault| ("", fault)).chain(of_topics));
+    }
+}

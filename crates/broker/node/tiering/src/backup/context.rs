@@ -1,0 +1,96 @@
+//! What all steps of the backup use.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use klamm_base::Uuid;
+use klamm_base::rng::random_uuid;
+use klamm_node_data::LocalReplicas;
+use klamm_node_data::partitions::Partition;
+use klamm_node_data::partitions::remote::{BackupPart, RemoteStorage};
+use klamm_node_host::events::{RemoteEvent, RemoteFault};
+use klamm_node_host::health::GRACE_MS;
+use klamm_node_host::waiting::signal::Permits;
+use klamm_remote::backup::sealing::Key;
+use klamm_remote::{StoreFault, StoreRequest, backup};
+
+/// Time for which the objects of a deleted topic or an abandoned history are kept.
+pub const DAY_MS: i64 = 24 * 3_600_000;
+
+pub struct Backup {
+    pub replicas: Arc<LocalReplicas>,
+    pub storage: Arc<RemoteStorage>,
+    pub id: Uuid,
+    pub interval_ms: i64,
+    pub key: Option<Key>,
+    /// Limits the number of partitions that use the store, and so the memory for their records.
+    pub copying: Permits,
+}
+
+impl Backup {
+    /// Deriving the key takes long, so it runs on the threads for reads of `any` partition.
+    pub async fn new(
+        replicas: &Arc<LocalReplicas>,
+        storage: &Arc<RemoteStorage>,
+        id: Uuid,
+        any: &Partition,
+    ) -> Arc<Backup> {
+        let settings = storage.settings();
+        let interval_ms = settings.backup_interval_ms;
+        let derive = move || settings.backup_secret.as_ref().map(|secret| Key::new(secret.expose(), id));
+        let key = any.directory.reads.run_own(derive).await;
+        let replicas = replicas.clone();
+        let storage = storage.clone();
+        Arc::new(Backup { replicas, storage, id, interval_ms, key, copying: Permits::default() })
+    }
+
+    pub fn now_ms(&self) -> i64 {
+        self.replicas.common.host.clock.wall_ms()
+    }
+
+    pub fn random(&self) -> Uuid {
+        random_uuid(&mut self.replicas.common.host.rng.clone())
+    }
+
+    pub fn led_partitions(&self, topic: &str) -> impl Iterator<Item = Arc<Partition>> + use<> {
+        self.replicas.of_topic(topic).into_iter().filter(|partition| partition.led_since().is_some())
+    }
+
+    /// Fails unless the leadership that began in this epoch lasts. A leader that has missed its replacement would
+    /// overwrite newer content.
+    pub fn confirm_leadership(&self, partition: &Partition, since: i32) -> Result<(), RemoteFault> {
+        let leads = partition.led_since() == Some(since) && self.replicas.common.has_current_image();
+        if leads { Ok(()) } else { Err(RemoteFault::Outdated) }
+    }
+
+    /// Whether a fault, after `failures` rounds in a row, is probably due to a start or an election.
+    pub fn is_passing(&self, fault: &RemoteFault, failures: u32) -> bool {
+        fault.is_usual() && self.interval_ms.saturating_mul(i64::from(failures) - 1) < GRACE_MS
+    }
+
+    pub fn report(&self, part: BackupPart, event: RemoteEvent) {
+        self.storage.backup.lock().note_failure(part, event.clone());
+        self.storage.report(event);
+    }
+
+    pub fn key_of(&self, object: &str) -> String {
+        backup::key(&self.storage.layout, self.id, object)
+    }
+
+    pub async fn put(&self, key: String, content: Bytes) -> Result<(), StoreFault> {
+        let request = StoreRequest::Put { key, content: Box::new(content) };
+        self.storage.store.call(request).await.map(drop)
+    }
+
+    pub async fn delete(&self, key: String) -> Result<(), StoreFault> {
+        let request = StoreRequest::Delete { key, aborts_uploads: false };
+        self.storage.store.call(request).await.map(drop)
+    }
+
+    /// The keys with this prefix, without it, in ascending order.
+    pub async fn list(&self, prefix: String) -> Result<Vec<String>, StoreFault> {
+        let keys = self.storage.store.call(StoreRequest::List { prefix: prefix.clone() }).await?;
+        let keys = String::from_utf8_lossy(&keys);
+        Ok(keys.lines().filter_map(|key| key.strip_prefix(&prefix)).map(str::to_owned).collect())
+    }
+}

@@ -1,0 +1,172 @@
+//! Saves what `klamm restore` needs besides segments; `klamm_remote::backup` has the format.
+//!
+//! ```text
+//! round: a recovery point ─► topics and settings ─► a pause ─► the new records of each partition that this broker leads
+//! ```
+//! The rounds of all brokers begin at the same times of the clock. So the records usually cover the points of the same
+//! round, and applications repeat little after a restore.
+//!
+//! * `context` – what all steps use; `selection` – the topics, and whose records are saved
+//! * `documents` – topics and settings; `point` – group offsets and watermarks; `leftovers` – copies of deleted topics
+//! * `records` – the copy of one partition; `folder` – its objects; `succession` – whether a new leader continues it
+//! * `reading` – batches of the local log; `hold` – protects a backup that is newer than the cluster
+//! * `share_groups` – their offsets for the point
+
+mod context;
+mod documents;
+mod folder;
+mod hold;
+mod leftovers;
+mod point;
+mod reading;
+mod records;
+mod selection;
+mod share_groups;
+mod succession;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use klamm_base::TopicIdPartition;
+use klamm_base::owned::Mutex;
+use klamm_node_coordinators::{Coordinators, GROUP_METADATA_TOPIC};
+use klamm_node_data::LocalReplicas;
+use klamm_node_data::partitions::Partition;
+use klamm_node_data::partitions::remote::{BackupPart, RemoteStorage};
+use klamm_node_host::events::{BackupEvent, RemoteEvent, RemoteFault};
+use klamm_node_host::health::{Function, GRACE_MS};
+use klamm_remote::METADATA_TOPIC;
+use klamm_settings::remote::BackupTopics;
+
+use super::metadata_topic;
+use context::Backup;
+use documents::Documents;
+use records::Copier;
+use selection::Topics;
+
+/// Maximum time in which the other brokers note their points, and open transactions end, before records are copied.
+const PAUSE_MS_MAX: i64 = 1_000;
+
+struct Rounds {
+    backup: Arc<Backup>,
+    documents: Documents,
+    /// By partition and first epoch of the leadership. A copier is taken out while it works.
+    copiers: BTreeMap<(TopicIdPartition, i32), Arc<Mutex<Option<Copier>>>>,
+    /// The number of rounds in a row whose documents were not saved.
+    failures: u32,
+}
+
+pub async fn run(replicas: Arc<LocalReplicas>, coordinators: Arc<Coordinators>, storage: Arc<RemoteStorage>) {
+    let common = &replicas.common;
+    let interval_ms = storage.settings().backup_interval_ms;
+    let mut rounds = None::<Rounds>;
+    let started_ms = common.host.clock.wall_ms();
+    loop {
+        let now_ms = common.host.clock.wall_ms();
+        common.sleep(interval_ms - now_ms.rem_euclid(interval_ms)).await;
+        // Otherwise the topic exists once any topic has been tiered.
+        if storage.settings().backup_topics == BackupTopics::All
+            && metadata_topic::topic(common).is_none()
+            && let Err(cause) = Box::pin(metadata_topic::create(common, &storage)).await
+        {
+            note_no_topic(&storage, cause, started_ms, common.host.clock.wall_ms());
+        }
+        let Some((id, _)) = metadata_topic::topic(common) else { continue };
+        let Some(any) = replicas.all().into_iter().next() else {
+            // A broker without replicas saves nothing, so its earlier parts must not grow old.
+            storage.backup.lock().set_parts(std::iter::empty(), now_ms);
+            continue;
+        };
+        rounds.take_if(|rounds| rounds.backup.id != id);
+        let rounds = match &mut rounds {
+            Some(rounds) => rounds,
+            None => {
+                let backup = Backup::new(&replicas, &storage, id, &any).await;
+                common.host.tiering_tasks.spawn(Box::pin(leftovers::run(backup.clone())));
+                rounds.insert(Rounds {
+                    backup,
+                    documents: Documents::default(),
+                    copiers: BTreeMap::new(),
+                    failures: 0,
+                })
+            }
+        };
+        Box::pin(rounds.round(&coordinators, &any, now_ms / interval_ms + 1)).await;
+    }
+}
+
+/// A backup that cannot begin is as old as the broker's start. The other brokers get some time to start too.
+fn note_no_topic(storage: &RemoteStorage, cause: String, started_ms: i64, now_ms: i64) {
+    let mut status = storage.backup.lock();
+    status.set_parts([BackupPart::Documents].into_iter(), started_ms);
+    if now_ms - started_ms >= GRACE_MS {
+        let event = RemoteEvent::Backup(BackupEvent::Failed(RemoteFault::NoMetadataTopic(cause)));
+        status.note_failure(BackupPart::Documents, event.clone());
+        drop(status);
+        storage.report(event);
+    }
+}
+
+impl Rounds {
+    /// Work that visits every topic runs on the threads for reads of `any` partition.
+    async fn round(&mut self, coordinators: &Arc<Coordinators>, any: &Partition, number: i64) {
+        let backup = self.backup.clone();
+        let began_ms = backup.now_ms();
+        let topics = Topics::current(&backup, any).await;
+        let led = self.update_copiers(&topics);
+        let parts = led.iter().map(|(id, _)| BackupPart::Records(*id));
+        backup.storage.backup.lock().set_parts(parts.chain([BackupPart::Documents]), began_ms);
+
+        let first = backup.led_partitions(METADATA_TOPIC).find(|partition| partition.id.partition == 0);
+        let mut saved = Ok(());
+        if first.is_some() || backup.led_partitions(GROUP_METADATA_TOPIC).next().is_some() {
+            saved = point::save(&backup, coordinators, any, &topics, number).await;
+        }
+        if let Some(first) = first {
+            saved = self.documents.save(&backup, &first, &topics).await.and(saved);
+            if saved.is_ok() {
+                backup.storage.health.succeeded(Function::Backup);
+            }
+        }
+        self.note_documents(saved, began_ms);
+
+        let pause_ms = (backup.interval_ms / 4).min(PAUSE_MS_MAX);
+        backup.replicas.common.sleep((began_ms + pause_ms - backup.now_ms()).clamp(0, pause_ms)).await;
+        for key in led {
+            let place = self.copiers[&key].clone();
+            let Some(mut copier) = place.lock().take() else { continue };
+            let topics = topics.clone();
+            backup.replicas.common.host.tiering_tasks.spawn(Box::pin(async move {
+                copier.run(&topics.by_id[&key.0.topic_id]).await;
+                *place.lock() = Some(copier);
+            }));
+        }
+    }
+
+    /// Keeps a copier for each partition that this broker leads and saves. Returns their keys.
+    fn update_copiers(&mut self, topics: &Topics) -> Vec<(TopicIdPartition, i32)> {
+        let mut before = std::mem::take(&mut self.copiers);
+        for topic in topics.by_id.values().filter(|topic| topic.has_records) {
+            for partition in self.backup.replicas.of_topic(&topic.name) {
+                let Some(since) = partition.led_since().filter(|_| partition.id.topic_id == topic.id) else {
+                    continue;
+                };
+                let new = || Arc::new(Mutex::new(Some(Copier::new(&self.backup, &partition, since))));
+                self.copiers
+                    .insert((partition.id, since), before.remove(&(partition.id, since)).unwrap_or_else(new));
+            }
+        }
+        self.copiers.keys().copied().collect()
+    }
+
+    fn note_documents(&mut self, saved: Result<(), RemoteFault>, began_ms: i64) {
+        self.failures = if saved.is_ok() { 0 } else { self.failures + 1 };
+        match saved {
+            Ok(()) => self.backup.storage.backup.lock().note_saved(BackupPart::Documents, began_ms),
+            Err(fault) if self.backup.is_passing(&fault, self.failures) => {}
+            Err(fault) => {
+                self.backup.report(BackupPart::Documents, RemoteEvent::Backup(BackupEvent::Failed(fault)))
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Reads whole batches of the local log. All functions block.
+
+use std::ops::Range;
+
+use klamm_log::{LogOffset, LogView, ReadError};
+use klamm_node_host::events::RemoteFault;
+use klamm_records::{BatchHeader, Batches};
+use klamm_remote::{StoreFault, StoreFaultKind};
+
+/// Batches that follow each other.
+#[derive(Default)]
+pub struct Piece {
+    pub bytes: Vec<u8>,
+    /// The offset at which the next piece begins.
+    pub end: i64,
+    pub last: Option<BatchHeader>,
+}
+
+/// Reads the batches with these offsets, or the first ones that have about `bytes_max` bytes.
+pub fn piece(view: &LogView, offsets: Range<i64>, bytes_max: usize) -> Result<Piece, RemoteFault> {
+    let mut piece = Piece { end: offsets.start, ..Piece::default() };
+    while piece.end < offsets.end && piece.bytes.len() < bytes_max {
+        let wanted = (bytes_max - piece.bytes.len()) as u32;
+        let slice = match view.read(piece.end, wanted, LogOffset::offset_only(offsets.end), true) {
+            Ok(read) => read.slice,
+            Err(ReadError::Fault(fault)) => return Err(RemoteFault::Log(fault)),
+            Err(ReadError::Outdated | ReadError::OutOfRange { .. }) => return Err(RemoteFault::Outdated),
+        };
+        // Compaction may have left nothing.
+        let Some(slice) = slice else { return Ok(Piece { end: offsets.end, ..piece }) };
+        let start = piece.end;
+        let bytes = slice.to_vec().map_err(|error| unreadable(start, error))?;
+        // The last batch may be cut off.
+        for batch in Batches::new(&bytes).map_while(Result::ok) {
+            batch.check_crc().map_err(|fault| unreadable(piece.end, fault))?;
+            piece.bytes.extend_from_slice(batch.bytes());
+            piece.end = batch.last_offset() + 1;
+            piece.last = Some(batch.header());
+        }
+        if piece.end <= start {
+            return Err(unreadable(start, "it is malformed"));
+        }
+    }
+    Ok(piece)
+}
+
+/// The header of the batch that has the offset before `end`; `None` if the view lacks it.
+pub fn batch_before(view: &LogView, end: i64) -> Result<Option<BatchHeader>, RemoteFault> {
+    if end <= view.log_start() {
+        return Ok(None);
+    }
+    Ok(piece(view, end - 1..view.written().offset, 1)?.last.filter(|header| header.base_offset < end))
+}
+
+fn unreadable(offset: i64, cause: impl ToString) -> RemoteFault {
+    let location = format!("the local batch at offset {offset}");
+    StoreFault { kind: StoreFaultKind::Content, location, cause: cause.to_string() }.into()
+}

@@ -1,0 +1,87 @@
+//! The topics as a backup has them, and whose records it gets.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use klamm_base::Uuid;
+use klamm_log::Retention;
+use klamm_metadata::MetadataImage;
+use klamm_metadata::image::TopicImage;
+use klamm_node_data::partitions::Partition;
+use klamm_node_host::internal_topics::is_internal;
+use klamm_remote::METADATA_TOPIC;
+use klamm_remote::backup::{SavedTopic, is_repartition_topic};
+use klamm_settings::remote::BackupTopics;
+use klamm_settings::{Settings, TopicConfig};
+
+use super::context::Backup;
+
+/// All topics but the internal ones.
+pub struct Topics {
+    pub by_id: BTreeMap<Uuid, SavedTopic>,
+}
+
+impl Topics {
+    /// This visits every topic, so it runs on the threads for reads of `any` partition.
+    pub async fn current(backup: &Backup, any: &Partition) -> Arc<Topics> {
+        let common = backup.replicas.common.clone();
+        let select = move || {
+            let image = common.image.get();
+            let settings = common.settings();
+            let topics = image
+                .topics
+                .iter()
+                .filter(|topic| !is_internal(&topic.name) && &*topic.name != METADATA_TOPIC);
+            Arc::new(Topics {
+                by_id: topics.map(|topic| (topic.id, saved_topic(topic, &image, &settings))).collect(),
+            })
+        };
+        any.directory.reads.run_own(select).await
+    }
+
+    /// The topics whose records can be restored, from segments or from the backup.
+    pub fn restorable(&self) -> impl Iterator<Item = &SavedTopic> {
+        self.by_id.values().filter(|topic| topic.is_tiered || topic.has_records)
+    }
+}
+
+fn saves_records(name: &str, config: &TopicConfig, settings: &Settings) -> bool {
+    match settings.remote.backup_topics {
+        BackupTopics::None => false,
+        _ if config.tiering.is_enabled => config.tiering.copies,
+        BackupTopics::Default => config.cleanup_compact || is_repartition_topic(name),
+        BackupTopics::All => true,
+    }
+}
+
+fn saved_topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -> SavedTopic {
+    let overrides = image.configs.topic(&topic.name);
+    let config = settings.topic_config(overrides);
+    // A partition that is being moved has additional replicas.
+    let replica_counts = topic
+        .partitions()
+        .map(|(_, partition)| partition.replicas.len().saturating_sub(partition.removing_replicas.len()));
+    let mut saved = BTreeMap::from_iter(overrides.iter().map(|(name, value)| (name.clone(), value.clone())));
+    // The default of the new cluster must not delete what that of this one keeps.
+    if !config.cleanup_delete || config.cleanup_compact {
+        let mut policies = Vec::new();
+        if config.cleanup_compact {
+            policies.push("compact");
+        }
+        if config.cleanup_delete {
+            policies.push("delete");
+        }
+        saved.entry("cleanup.policy".to_owned()).or_insert(policies.join(","));
+    }
+    SavedTopic {
+        name: topic.name.to_string(),
+        id: topic.id,
+        partitions: topic.num_partitions() as i32,
+        replication_factor: replica_counts.max().unwrap_or(1) as i16,
+        leader_epoch: topic.partitions().map(|(_, partition)| partition.leader_epoch).fold(0, i32::max),
+        is_tiered: config.tiering.is_enabled,
+        has_records: saves_records(&topic.name, &config, settings),
+        settings: saved,
+        retention: Retention { ms: config.retention_ms, bytes: config.retention_bytes },
+    }
+}
