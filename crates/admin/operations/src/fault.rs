@@ -11,7 +11,8 @@ use serde::Serialize;
 pub type Result<T> = std::result::Result<T, Fault>;
 
 /// An error.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema, thiserror::Error)]
+#[error("{message}")]
 pub struct Fault {
     pub kind: FaultKind,
     /// The cause.
@@ -168,11 +169,3 @@ fn kind_of(error: ErrorCode) -> FaultKind {
         _ => FaultKind::Invalid,
     }
 }
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Fault {}

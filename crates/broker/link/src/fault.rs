@@ -9,40 +9,25 @@ use klamm_wire::link::LinkFault;
 use crate::topic::Stop;
 
 /// Why a call to a source has no valid response. The causes are texts of the host, without secrets.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SourceFault {
     /// The link's client properties cannot be used.
-    Properties {
-        cause: String,
-    },
-    Unreachable {
-        cause: String,
-    },
+    #[error("{cause}")]
+    Properties { cause: String },
+    #[error("{cause}")]
+    Unreachable { cause: String },
     /// TLS or SASL has failed.
-    Login {
-        cause: String,
-    },
+    #[error("{cause}")]
+    Login { cause: String },
+    #[error("the connection was closed")]
     Disconnected,
+    #[error("there was no response in time")]
     TimedOut,
     /// The source has no version of this API that the link can use.
+    #[error("it has no version of {0} that a link can use")]
     Unsupported(ApiKey),
-    Malformed {
-        cause: String,
-    },
-}
-
-impl fmt::Display for SourceFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SourceFault::Properties { cause }
-            | SourceFault::Unreachable { cause }
-            | SourceFault::Login { cause } => f.write_str(cause),
-            SourceFault::Disconnected => f.write_str("the connection was closed"),
-            SourceFault::TimedOut => f.write_str("there was no response in time"),
-            SourceFault::Unsupported(api) => write!(f, "it has no version of {api} that a link can use"),
-            SourceFault::Malformed { cause } => write!(f, "its response is malformed: {cause}"),
-        }
-    }
+    #[error("its response is malformed: {cause}")]
+    Malformed { cause: String },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -109,73 +109,56 @@ impl std::error::Error for DiskFault {
 }
 
 /// Why the bytes of a file were refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
     /// Larger than any valid file of its kind.
+    #[error("it is larger than any valid file of its kind")]
     TooLarge,
     /// Ends in the middle of a field, a line or an entry.
+    #[error("it ends too early")]
     Truncated,
     /// The content is not UTF-8 where text is expected.
+    #[error("it is not text in UTF-8")]
     NotText,
     /// A line or field with an invalid format.
+    #[error("line {line} is invalid")]
     BadLine { line: u32 },
     /// The entry count at the head does not match the entries.
+    #[error("it announces {expected} entries, and has {found}")]
     CountMismatch { expected: u32, found: u32 },
     /// An unknown version.
+    #[error("version {found} is unknown")]
     UnknownVersion { found: i32 },
     /// The checksum over the content does not match.
+    #[error("stored CRC {stored:08x} differs from computed {computed:08x}")]
     CrcMismatch { stored: u32, computed: u32 },
     /// A required key is absent.
+    #[error("{0} is missing")]
     MissingKey(&'static str),
     /// A key has an invalid value.
+    #[error("the value of {0} is invalid")]
     BadValue(&'static str),
     /// Entries are not in the order of the format.
+    #[error("entry {entry} is out of order")]
     OutOfOrder { entry: u32 },
     /// A name that does not follow the rules for names in a log directory.
+    #[error("its name is not valid in a log directory")]
     BadName,
     /// There is no batch at a position where one must begin.
+    #[error("no valid batch at byte {position}: {why}")]
     BadBatch { position: u32, why: BatchFault },
     /// A batch that does not follow the one before it, or does not belong to its segment.
+    #[error("offset {offset} of the batch at byte {position} does not fit offset {expected}")]
     BadOffset { position: u32, offset: i64, expected: i64 },
     /// A batch of an older leader epoch than the one before it.
+    #[error("the batch at byte {position} has leader epoch {epoch}, after epoch {latest}")]
     BadEpoch { position: u32, epoch: i32, latest: i32 },
     /// A batch whose records cannot be read.
+    #[error("the records of the batch at byte {position} cannot be read: {why}")]
     BadRecords { position: u32, why: RecordFault },
     /// A group of the write-ahead log that was complete when it was synced.
+    #[error("it is damaged at byte {position}")]
     BadGroup { position: u32 },
-}
-
-impl fmt::Display for Malformed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Malformed::TooLarge => f.write_str("it is larger than any valid file of its kind"),
-            Malformed::Truncated => f.write_str("it ends too early"),
-            Malformed::NotText => f.write_str("it is not text in UTF-8"),
-            Malformed::BadLine { line } => write!(f, "line {line} is invalid"),
-            Malformed::CountMismatch { expected, found } => {
-                write!(f, "it announces {expected} entries, and has {found}")
-            }
-            Malformed::UnknownVersion { found } => write!(f, "version {found} is unknown"),
-            Malformed::CrcMismatch { stored, computed } => {
-                write!(f, "stored CRC {stored:08x} differs from computed {computed:08x}")
-            }
-            Malformed::MissingKey(key) => write!(f, "{key} is missing"),
-            Malformed::BadValue(key) => write!(f, "the value of {key} is invalid"),
-            Malformed::OutOfOrder { entry } => write!(f, "entry {entry} is out of order"),
-            Malformed::BadName => f.write_str("its name is not valid in a log directory"),
-            Malformed::BadBatch { position, why } => write!(f, "no valid batch at byte {position}: {why}"),
-            Malformed::BadOffset { position, offset, expected } => {
-                write!(f, "offset {offset} of the batch at byte {position} does not fit offset {expected}")
-            }
-            Malformed::BadEpoch { position, epoch, latest } => {
-                write!(f, "the batch at byte {position} has leader epoch {epoch}, after epoch {latest}")
-            }
-            Malformed::BadRecords { position, why } => {
-                write!(f, "the records of the batch at byte {position} cannot be read: {why}")
-            }
-            Malformed::BadGroup { position } => write!(f, "it is damaged at byte {position}"),
-        }
-    }
 }
 
 /// A fault of one file or of the disk below it.

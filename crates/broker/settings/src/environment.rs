@@ -15,7 +15,6 @@
 use klamm_config::properties::MalformedEscape;
 use klamm_config::{Properties, parse_properties};
 use std::collections::BTreeMap;
-use std::fmt;
 
 const PREFIX: &str = "KAFKA_";
 
@@ -38,31 +37,18 @@ const NO_PROPERTIES: [&str; 11] = [
 ];
 
 /// Why variables cannot be read as properties.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EnvironmentFault {
     /// The image refuses advertised listeners for a node that is only a controller.
+    #[error("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller.")]
     AdvertisedOnController,
     /// A value holds a `\u` without four hexadecimal digits.
+    #[error("{0}")]
     Escape(MalformedEscape),
     /// The file with a password that a variable names cannot be read.
+    #[error("cannot read the file in {SECRETS} that {variable} names: {why}")]
     Secret { variable: &'static str, why: std::io::ErrorKind },
 }
-
-impl fmt::Display for EnvironmentFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            EnvironmentFault::AdvertisedOnController => {
-                f.write_str("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller.")
-            }
-            EnvironmentFault::Escape(fault) => fault.fmt(f),
-            EnvironmentFault::Secret { variable, why } => {
-                write!(f, "cannot read the file in {SECRETS} that {variable} names: {why}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for EnvironmentFault {}
 
 /// The properties that `variables` set. They override those of a mounted file.
 pub fn properties_of_variables(variables: &BTreeMap<String, String>) -> Result<Properties, EnvironmentFault> {

@@ -10,8 +10,6 @@ mod remote;
 mod resource;
 mod rule;
 
-use std::fmt;
-
 use klamm_config::ConfigFault;
 use klamm_config::definition::Refusal;
 use klamm_config::fault::SecurityFault;
@@ -25,79 +23,48 @@ pub use resource::{ClientMetricsFault, GroupFault};
 pub use rule::{Conflict, Relation, Rule};
 
 /// A rejected setting. `Display` is one line and Kafka's message where Kafka has one.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum SettingsFault {
     /// A value is missing or invalid, or the options of TLS cannot be honoured.
+    #[error("{0}")]
     Value(ConfigFault),
     /// No property of that name in the resource's table; `resource` as in Kafka's message, e.g. `topic`.
-    UnknownName {
-        resource: &'static str,
-        name: String,
-    },
+    #[error("Unknown {resource} config name: {name}")]
+    UnknownName { resource: &'static str, name: String },
     /// Stored as a dynamic value at a level where the property cannot be set.
-    NotDynamic {
-        name: String,
-    },
+    #[error("{name} cannot be set dynamically at this level")]
+    NotDynamic { name: String },
     /// A stored dynamic value is valid by itself, but not together with the other settings.
-    Conflicting {
-        name: String,
-        why: Box<SettingsFault>,
-    },
+    #[error("{name} conflicts with other settings, so change or delete it: {why}")]
+    Conflicting { name: String, why: Box<SettingsFault> },
     /// The value refers to a config provider where none is asked.
-    Unresolved {
-        name: String,
-    },
+    #[error("{name} refers to a config provider, which works only in the settings of klamm serve")]
+    Unresolved { name: String },
     /// Conflicting listeners.
+    #[error("{0}")]
     Listener(ListenerFault),
     /// A voter has the address 0.0.0.0, to which other nodes cannot connect.
-    VoterUnroutable {
-        host: String,
-    },
+    #[error("Host string ({host}) is not routeable")]
+    VoterUnroutable { host: String },
     /// Conflicting settings.
+    #[error("{0}")]
     Rule(Rule),
+    #[error("{0}")]
     Conflict(Conflict),
+    #[error("{0}")]
     Dynamic(DynamicFault),
+    #[error("{0}")]
     Group(GroupFault),
+    #[error("{0}")]
     ClientMetrics(ClientMetricsFault),
+    #[error("{0}")]
     Remote(RemoteFault),
     /// Kafka accepts the value; Klamm refuses it.
-    Refused {
-        name: &'static str,
-        refusal: Refusal,
-    },
+    #[error("{name} is refused: {}", .refusal.reason)]
+    Refused { name: &'static str, refusal: Refusal },
     /// The file is for a cluster with ZooKeeper.
+    #[error("{0}")]
     ZooKeeper(Box<Replacement>),
-}
-
-impl fmt::Display for SettingsFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SettingsFault::Value(fault) => fault.fmt(f),
-            SettingsFault::UnknownName { resource, name } => {
-                write!(f, "Unknown {resource} config name: {name}")
-            }
-            SettingsFault::NotDynamic { name } => write!(f, "{name} cannot be set dynamically at this level"),
-            SettingsFault::Conflicting { name, why } => {
-                write!(f, "{name} conflicts with other settings, so change or delete it: {why}")
-            }
-            SettingsFault::Unresolved { name } => {
-                write!(
-                    f,
-                    "{name} refers to a config provider, which works only in the settings of klamm serve"
-                )
-            }
-            SettingsFault::Listener(fault) => fault.fmt(f),
-            SettingsFault::VoterUnroutable { host } => write!(f, "Host string ({host}) is not routeable"),
-            SettingsFault::Rule(rule) => rule.fmt(f),
-            SettingsFault::Conflict(conflict) => conflict.fmt(f),
-            SettingsFault::Dynamic(fault) => fault.fmt(f),
-            SettingsFault::Group(fault) => fault.fmt(f),
-            SettingsFault::ClientMetrics(fault) => fault.fmt(f),
-            SettingsFault::Remote(fault) => fault.fmt(f),
-            SettingsFault::Refused { name, refusal } => write!(f, "{name} is refused: {}", refusal.reason),
-            SettingsFault::ZooKeeper(replacement) => replacement.fmt(f),
-        }
-    }
 }
 
 impl SettingsFault {
@@ -131,8 +98,6 @@ impl SettingsFault {
         if self.is_scala_require() { format!("requirement failed: {self}") } else { self.to_string() }
     }
 }
-
-impl std::error::Error for SettingsFault {}
 
 impl From<ConfigFault> for SettingsFault {
     fn from(fault: ConfigFault) -> SettingsFault {

@@ -2,8 +2,6 @@
 //!
 //! A record has no key. Its value is three unsigned varints (frame version 1, type, version 0) and a message.
 
-use std::fmt;
-
 use bytes::Bytes;
 use klamm_base::codec::{DecodeError, Message, Reader};
 use klamm_base::{TopicIdPartition, Uuid, murmur2};
@@ -52,15 +50,14 @@ pub struct Change {
 }
 
 /// Why a record cannot be applied.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum EventFault {
+    #[error("{0}")]
     Malformed(DecodeError),
-    UnknownFormat {
-        frame: u32,
-        kind: u32,
-        version: u32,
-    },
+    #[error("unknown format: frame version {frame}, type {kind}, version {version}")]
+    UnknownFormat { frame: u32, kind: u32, version: u32 },
     /// A state, size or offset is impossible.
+    #[error("a state, size or offset is invalid")]
     InvalidValue,
 }
 
@@ -201,18 +198,6 @@ fn write_changed(
 impl From<DecodeError> for EventFault {
     fn from(error: DecodeError) -> EventFault {
         EventFault::Malformed(error)
-    }
-}
-
-impl fmt::Display for EventFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            EventFault::Malformed(error) => error.fmt(f),
-            EventFault::UnknownFormat { frame, kind, version } => {
-                write!(f, "unknown format: frame version {frame}, type {kind}, version {version}")
-            }
-            EventFault::InvalidValue => f.write_str("a state, size or offset is invalid"),
-        }
     }
 }
 

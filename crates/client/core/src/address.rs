@@ -11,18 +11,11 @@ pub struct Address {
 }
 
 /// A text that is no `host:port`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{text}` is not of the form host:port")]
 pub struct NoAddress {
     pub text: String,
 }
-
-impl fmt::Display for NoAddress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` is not of the form host:port", self.text)
-    }
-}
-
-impl std::error::Error for NoAddress {}
 
 impl Address {
     pub fn new(host: impl Into<String>, port: u16) -> Address {

@@ -85,27 +85,18 @@ impl fmt::Debug for Uuid {
 }
 
 /// Why a text is no id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UuidParseError {
     /// The text does not have 22 characters (two `=` of padding are ignored); holds its length.
+    #[error("an id has {TEXT_LEN} characters, not {0}")]
     Length(usize),
     /// A character outside the URL-safe base64 alphabet; holds its place.
+    #[error("character {0} is not URL-safe base64")]
     Character(usize),
     /// The last character carries bits beyond the 128.
+    #[error("the last character has more than two bits")]
     TrailingBits,
 }
-
-impl fmt::Display for UuidParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            UuidParseError::Length(len) => write!(f, "an id has {TEXT_LEN} characters, not {len}"),
-            UuidParseError::Character(at) => write!(f, "character {at} is not URL-safe base64"),
-            UuidParseError::TrailingBits => f.write_str("the last character has more than two bits"),
-        }
-    }
-}
-
-impl std::error::Error for UuidParseError {}
 
 impl FromStr for Uuid {
     type Err = UuidParseError;

@@ -4,25 +4,17 @@
 //! 0x80..=0x9f as windows-1252.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 /// Names and values as text, the form of files, requests and config records.
 pub type Properties = BTreeMap<String, String>;
 
 /// `\u` without four hexadecimal digits after it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Malformed \\uxxxx encoding.")]
 pub struct MalformedEscape {
     /// Number of the line that it is in, or begins in; from 1.
     pub line: u32,
 }
-
-impl fmt::Display for MalformedEscape {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Malformed \\uxxxx encoding.")
-    }
-}
-
-impl std::error::Error for MalformedEscape {}
 
 /// Reads a whole file: comments, separators, continuations, escapes; bytes are Latin-1; the last value
 /// of a name wins.

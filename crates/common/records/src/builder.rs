@@ -84,24 +84,15 @@ impl BatchOptions {
 }
 
 /// Why a record does not fit into a batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BuildFault {
     /// The batch would pass 2 GiB.
+    #[error("batch would pass 2 GiB")]
     TooLarge,
     /// An offset not above the one before, or more than an int32 above the base offset.
+    #[error("offset {offset} does not fit the batch")]
     BadOffset { offset: i64 },
 }
-
-impl std::fmt::Display for BuildFault {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::TooLarge => write!(f, "batch would pass 2 GiB"),
-            Self::BadOffset { offset } => write!(f, "offset {offset} does not fit the batch"),
-        }
-    }
-}
-
-impl std::error::Error for BuildFault {}
 
 /// Collects records and writes one batch.
 #[derive(Debug)]

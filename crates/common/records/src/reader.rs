@@ -14,26 +14,35 @@ pub(crate) use skim::next_shape;
 pub(crate) use starts::{FieldStart, FieldStarts};
 
 /// Why a batch's records cannot be read. `index` counts records from 0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordFault {
     /// Codec ids 5-7.
+    #[error("unknown compression type {id}")]
     UnknownCodec { id: u8 },
     /// A negative record count in the header.
+    #[error("invalid record count {count}")]
     BadCount { count: i32 },
     /// The stream does not decompress, or decompresses to more than allowed.
+    #[error("{0}")]
     Codec(CodecFault),
     /// The bytes end before the announced number of records.
+    #[error("batch ends before record {index}")]
     Missing { index: i32 },
     /// A record in a compressed batch above [`Limits::record_bytes_max`].
+    #[error("record {index} has {size} bytes, more than the maximum of {max}")]
     RecordTooLarge { index: i32, size: usize, max: usize },
     /// A record whose inner lengths contradict each other.
+    #[error("record {index} is malformed")]
     Malformed { index: i32 },
     /// Bytes behind the last record.
+    #[error("data after the last record")]
     Leftover,
     /// An offset delta that is not the record's index. Only validation returns this, because compaction leaves gaps.
+    #[error("record {index} has offset delta {delta}")]
     BadOffsetDelta { index: i32, delta: i32 },
     /// The records can be read, but not written as a batch again. Only compaction returns this: Kafka stores offsets
     /// that do not ascend, and a delete horizon makes every record a few bytes longer.
+    #[error("invalid batch: {0}")]
     Unfit(BuildFault),
 }
 
@@ -42,26 +51,6 @@ impl From<CodecFault> for RecordFault {
         RecordFault::Codec(fault)
     }
 }
-
-impl std::fmt::Display for RecordFault {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::UnknownCodec { id } => write!(f, "unknown compression type {id}"),
-            Self::BadCount { count } => write!(f, "invalid record count {count}"),
-            Self::Codec(fault) => fault.fmt(f),
-            Self::Missing { index } => write!(f, "batch ends before record {index}"),
-            Self::RecordTooLarge { index, size, max } => {
-                write!(f, "record {index} has {size} bytes, more than the maximum of {max}")
-            }
-            Self::Malformed { index } => write!(f, "record {index} is malformed"),
-            Self::Leftover => write!(f, "data after the last record"),
-            Self::BadOffsetDelta { index, delta } => write!(f, "record {index} has offset delta {delta}"),
-            Self::Unfit(fault) => write!(f, "invalid batch: {fault}"),
-        }
-    }
-}
-
-impl std::error::Error for RecordFault {}
 
 impl<'a> BatchView<'a> {
     /// The records of the batch in order, decompressed through `scratch` as they are asked for.

@@ -1,18 +1,9 @@
 //! What is wrong with a schema, with data, or with a pair of schemas.
 
-use std::fmt;
-
 /// Why a schema is invalid, or why data does not match its schema. The text names the line or the field.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct SchemaFault(pub String);
-
-impl fmt::Display for SchemaFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for SchemaFault {}
 
 /// A reason why one schema cannot read the data of another.
 #[derive(Clone, Debug, PartialEq, Eq)]

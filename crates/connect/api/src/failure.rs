@@ -15,7 +15,8 @@ pub enum FailureKind {
 }
 
 /// An error of a plug-in. The message is logged and shown in the task's status, so it must not contain secrets.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct Failure {
     pub kind: FailureKind,
     pub message: String,
@@ -52,14 +53,6 @@ impl Failure {
         Failure { kind: self.kind, message: format!("{cause}; {what}") }
     }
 }
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Failure {}
 
 #[cfg(test)]
 mod tests {

@@ -4,9 +4,9 @@
 
 #![forbid(unsafe_code)]
 
+use std::io;
 use std::ops::Range;
 use std::os::fd::BorrowedFd;
-use std::{fmt, io};
 
 use bytes::Bytes;
 
@@ -82,7 +82,8 @@ impl Content for Bytes {
 }
 
 /// Why a request has failed, after all retries. A failed `Put` or `Delete` may have taken effect, or still do so.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{location}: {cause}")]
 pub struct StoreFault {
     pub kind: StoreFaultKind,
     /// The bucket and the object, such as `s3://archive/orders/1.log`, or a path.
@@ -104,11 +105,3 @@ pub enum StoreFaultKind {
     /// [`Content::next_part`] has failed.
     Content,
 }
-
-impl fmt::Display for StoreFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.location, self.cause)
-    }
-}
-
-impl std::error::Error for StoreFault {}

@@ -6,15 +6,17 @@ use klamm_http::client::FetchFault;
 use klamm_store_requests::{StoreFault, StoreFaultKind};
 
 /// `Display` is one line with the cause and the remedy, and without secrets.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SetupFault {
     /// A setting or a variable has a value that cannot be used.
+    #[error("{what} cannot be used: {cause}")]
     Invalid {
         /// The variable, or what the setting means, such as "the bucket's name".
         what: String,
         cause: String,
     },
     /// No source of credentials is configured, or the chosen one is incomplete or not supported.
+    #[error("no credentials for S3: {0}")]
     Credentials(String),
 }
 
@@ -28,33 +30,15 @@ impl SetupFault {
     }
 }
 
-impl fmt::Display for SetupFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SetupFault::Invalid { what, cause } => write!(f, "{what} cannot be used: {cause}"),
-            SetupFault::Credentials(cause) => write!(f, "no credentials for S3: {cause}"),
-        }
-    }
-}
-
-impl std::error::Error for SetupFault {}
-
 /// A [`StoreFault`] without its location. Only `Unavailable` is worth another attempt.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{cause}")]
 pub struct Failure {
     pub kind: StoreFaultKind,
     /// The code of the store's error response, such as `NoSuchKey`; else empty.
     pub code: String,
     pub cause: String,
 }
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.cause)
-    }
-}
-
-impl std::error::Error for Failure {}
 
 impl Failure {
     pub fn new(kind: StoreFaultKind, cause: impl Into<String>) -> Failure {

@@ -8,18 +8,23 @@ use crate::record::{Headers, InputRecord};
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// After a fault, the task must be dropped, and its transaction aborted.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Fault {
     /// A record that was not skipped, or a panic of the user's code.
+    #[error("{0}")]
     Record(Box<BadRecord>),
     /// A change of a store cannot be written or read back. Unless that is certain, the record may only be the
     /// last one that has changed the key. A new task can skip it, see [`crate::refusals`].
+    #[error("{record}")]
     Unstorable { record: Box<BadRecord>, is_certain: bool },
     /// A new task may succeed, for example when the Schema Registry can be reached again.
+    #[error("{0}")]
     Transient(BoxError),
     /// The Schema Registry has refused a schema or a login, and would do so again.
+    #[error("{0}")]
     Refused(BoxError),
     /// A store cannot be read or written, or its contents cannot be decoded or encoded.
+    #[error("store {name}: {cause}")]
     Store { name: Arc<str>, cause: BoxError },
 }
 
@@ -28,18 +33,6 @@ impl Fault {
         Fault::Store { name: name.clone(), cause: cause.into() }
     }
 }
-
-impl fmt::Display for Fault {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Fault::Record(record) | Fault::Unstorable { record, .. } => record.fmt(formatter),
-            Fault::Transient(cause) | Fault::Refused(cause) => cause.fmt(formatter),
-            Fault::Store { name, cause } => write!(formatter, "store {name}: {cause}"),
-        }
-    }
-}
-
-impl std::error::Error for Fault {}
 
 /// Why a key or value was not encoded or decoded.
 #[derive(Debug)]

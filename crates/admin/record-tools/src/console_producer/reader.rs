@@ -7,8 +7,6 @@
 //!
 //! Lines have headers only with `parse.headers`, and keys only with `parse.key`.
 
-use std::fmt;
-
 use fancy_regex::Regex;
 use klamm_config::Properties;
 use klamm_records::Header;
@@ -51,44 +49,19 @@ enum Separator {
 }
 
 /// Why a reader cannot be constructed, or a line cannot be parsed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReaderFault {
     /// Two properties that must differ.
+    #[error("{0} and {1} may not be equal")]
     Equal(&'static str, &'static str),
-    NoPattern {
-        pattern: String,
-    },
-    NoDemarcation {
-        name: &'static str,
-        line_number: u32,
-        line: String,
-    },
-    NoHeaderKeySeparator {
-        pair: String,
-        line_number: u32,
-    },
-    NullHeaderKey {
-        marker: String,
-    },
-}
-
-impl fmt::Display for ReaderFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ReaderFault::Equal(one, other) => write!(f, "{one} and {other} may not be equal"),
-            ReaderFault::NoPattern { pattern } => write!(f, "invalid regular expression: {pattern}"),
-            ReaderFault::NoDemarcation { name, line_number, line } => {
-                write!(f, "No {name} found on line number {line_number}: '{line}'")
-            }
-            ReaderFault::NoHeaderKeySeparator { pair, line_number } => {
-                write!(f, "No header key separator found in pair '{pair}' on line number {line_number}")
-            }
-            ReaderFault::NullHeaderKey { marker } => write!(
-                f,
-                "Header keys should not be equal to the null marker '{marker}' as they can't be null"
-            ),
-        }
-    }
+    #[error("invalid regular expression: {pattern}")]
+    NoPattern { pattern: String },
+    #[error("No {name} found on line number {line_number}: '{line}'")]
+    NoDemarcation { name: &'static str, line_number: u32, line: String },
+    #[error("No header key separator found in pair '{pair}' on line number {line_number}")]
+    NoHeaderKeySeparator { pair: String, line_number: u32 },
+    #[error("Header keys should not be equal to the null marker '{marker}' as they can't be null")]
+    NullHeaderKey { marker: String },
 }
 
 impl From<ReaderFault> for Exception {

@@ -1,6 +1,5 @@
 //! Appending one batch.
 
-use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -74,56 +73,40 @@ pub enum Appended {
 }
 
 /// Why a batch was refused. Nothing has changed then.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AppendError {
-    OutOfOrderSequence {
-        producer_id: i64,
-        sequence: i32,
-        last_sequence: i32,
-    },
-    InvalidProducerEpoch {
-        producer_id: i64,
-        epoch: i16,
-        current_epoch: i16,
-    },
+    #[error("sequence {sequence} of producer {producer_id} does not follow {last_sequence}")]
+    OutOfOrderSequence { producer_id: i64, sequence: i32, last_sequence: i32 },
+    #[error("epoch {epoch} of producer {producer_id} is older than {current_epoch}")]
+    InvalidProducerEpoch { producer_id: i64, epoch: i16, current_epoch: i16 },
     /// A plain batch of a producer whose transaction is open.
-    TransactionOngoing {
-        producer_id: i64,
-    },
-    CoordinatorFenced {
-        producer_id: i64,
-        coordinator_epoch: i32,
-        current_epoch: i32,
-    },
+    #[error("a batch of producer {producer_id} is not part of its open transaction")]
+    TransactionOngoing { producer_id: i64 },
+    #[error("coordinator epoch {coordinator_epoch} of producer {producer_id} is older than {current_epoch}")]
+    CoordinatorFenced { producer_id: i64, coordinator_epoch: i32, current_epoch: i32 },
     /// The coordinator has not confirmed that the transaction is open here.
-    NotVerified {
-        producer_id: i64,
-    },
+    #[error("the coordinator has not confirmed the transaction of producer {producer_id}")]
+    NotVerified { producer_id: i64 },
     /// A limit has made the log forget the producer. The log has a later batch of it, and cannot find this one.
-    ProducerForgotten {
-        producer_id: i64,
-    },
+    #[error("the batch may be in the log already, but producer {producer_id} is not remembered")]
+    ProducerForgotten { producer_id: i64 },
     /// The producer is unknown, and the log has no room to forget another one for it.
-    TooManyProducers {
-        producer_id: i64,
-    },
+    #[error("producer {producer_id} must wait, because this partition has no room for more producers")]
+    TooManyProducers { producer_id: i64 },
     /// The disk has failed to read earlier batches of the producer, or their numbers.
-    SearchFailed {
-        producer_id: i64,
-    },
+    #[error("the earlier batches of producer {producer_id} cannot be read")]
+    SearchFailed { producer_id: i64 },
     /// The batch is larger than `segment.bytes`.
-    BatchTooLarge {
-        size: usize,
-        segment_bytes: u32,
-    },
+    #[error("a batch of {size} bytes is larger than segment.bytes, {segment_bytes}")]
+    BatchTooLarge { size: usize, segment_bytes: u32 },
     /// Replicated offsets below the log's end (Kafka: `UnexpectedAppendOffsetException`).
-    UnexpectedOffset {
-        base_offset: i64,
-        expected: i64,
-    },
+    #[error("a batch begins at offset {base_offset}, and the log ends at {expected}")]
+    UnexpectedOffset { base_offset: i64, expected: i64 },
     /// A control batch of a producer whose record is no transaction marker.
+    #[error("a control batch of a producer has no transaction marker")]
     BadMarker,
     /// The log is offline after a fault of the disk.
+    #[error("the log is offline after an error of the disk")]
     Offline,
 }
 
@@ -146,49 +129,6 @@ impl AppendError {
             AppendError::UnexpectedOffset { .. } => ErrorCode::UnknownServerError,
             AppendError::BadMarker => ErrorCode::InvalidRecord,
             AppendError::SearchFailed { .. } | AppendError::Offline => ErrorCode::KafkaStorageError,
-        }
-    }
-}
-
-impl fmt::Display for AppendError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            AppendError::OutOfOrderSequence { producer_id, sequence, last_sequence } => {
-                write!(f, "sequence {sequence} of producer {producer_id} does not follow {last_sequence}")
-            }
-            AppendError::InvalidProducerEpoch { producer_id, epoch, current_epoch } => {
-                write!(f, "epoch {epoch} of producer {producer_id} is older than {current_epoch}")
-            }
-            AppendError::TransactionOngoing { producer_id } => {
-                write!(f, "a batch of producer {producer_id} is not part of its open transaction")
-            }
-            AppendError::CoordinatorFenced { producer_id, coordinator_epoch, current_epoch } => write!(
-                f,
-                "coordinator epoch {coordinator_epoch} of producer {producer_id} is older than {current_epoch}"
-            ),
-            AppendError::NotVerified { producer_id } => {
-                write!(f, "the coordinator has not confirmed the transaction of producer {producer_id}")
-            }
-            AppendError::ProducerForgotten { producer_id } => {
-                write!(f, "the batch may be in the log already, but producer {producer_id} is not remembered")
-            }
-            AppendError::TooManyProducers { producer_id } => {
-                write!(
-                    f,
-                    "producer {producer_id} must wait, because this partition has no room for more producers"
-                )
-            }
-            AppendError::SearchFailed { producer_id } => {
-                write!(f, "the earlier batches of producer {producer_id} cannot be read")
-            }
-            AppendError::BatchTooLarge { size, segment_bytes } => {
-                write!(f, "a batch of {size} bytes is larger than segment.bytes, {segment_bytes}")
-            }
-            AppendError::UnexpectedOffset { base_offset, expected } => {
-                write!(f, "a batch begins at offset {base_offset}, and the log ends at {expected}")
-            }
-            AppendError::BadMarker => f.write_str("a control batch of a producer has no transaction marker"),
-            AppendError::Offline => f.write_str("the log is offline after an error of the disk"),
         }
     }
 }

@@ -8,8 +8,6 @@
 //! otherwise                            none
 //! ```
 
-use std::fmt;
-
 use super::decision::Decision;
 use crate::MetadataVersion;
 use crate::bootstrap::BootstrapMetadata;
@@ -28,24 +26,15 @@ pub(super) struct Activation<'a> {
 }
 
 /// A log that only a later version can have written, with a transaction that must not exist.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "a metadata transaction is open since offset {transaction_start_offset}, but metadata.version \
+         {metadata_version} does not support transactions"
+)]
 pub struct ActivationFault {
     pub transaction_start_offset: i64,
     pub metadata_version: MetadataVersion,
 }
-
-impl fmt::Display for ActivationFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "a metadata transaction is open since offset {}, but metadata.version {} does not support \
-             transactions",
-            self.transaction_start_offset, self.metadata_version
-        )
-    }
-}
-
-impl std::error::Error for ActivationFault {}
 
 pub(super) fn decide(activation: &Activation<'_>) -> Result<Decision<()>, ActivationFault> {
     let is_empty = activation.metadata_version.is_none();

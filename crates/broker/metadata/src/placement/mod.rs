@@ -3,8 +3,6 @@
 mod broker_list;
 mod striped;
 
-use std::fmt;
-
 pub use striped::place;
 
 /// A broker that may take replicas.
@@ -23,27 +21,15 @@ pub struct PlacementSpec {
 }
 
 /// Why the replicas cannot be placed: INVALID_REPLICATION_FACTOR for the client, with this text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlacementFault {
+    #[error("Invalid replication factor {replication_factor}: the replication factor must be positive.")]
     NotPositive { replication_factor: i16 },
+    #[error("All brokers are currently fenced, or have all their log directories cordoned.")]
     AllFenced,
+    #[error(
+        "The target replication factor of {replication_factor} cannot be reached because only {brokers} \
+         broker(s) are registered or some brokers have all their log directories cordoned."
+    )]
     TooFewBrokers { replication_factor: i16, brokers: usize },
-}
-
-impl fmt::Display for PlacementFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            PlacementFault::NotPositive { replication_factor } => write!(
-                f,
-                "Invalid replication factor {replication_factor}: the replication factor must be positive."
-            ),
-            PlacementFault::AllFenced => {
-                f.write_str("All brokers are currently fenced, or have all their log directories cordoned.")
-            }
-            PlacementFault::TooFewBrokers { replication_factor, brokers } => write!(
-                f,
-                "The target replication factor of {replication_factor} cannot be reached because only {brokers} broker(s) are registered or some brokers have all their log directories cordoned."
-            ),
-        }
-    }
 }

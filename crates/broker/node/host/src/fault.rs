@@ -94,13 +94,16 @@ pub const NODE_REMEDY: &str = "add the node's principal to super.users on all no
 const CONTROLLERS: &str = "controller.quorum.voters, controller.quorum.bootstrap.servers";
 
 /// Why a running node must stop, without clean-shutdown markers.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum NodeFault {
     /// The directory of the metadata log has failed.
+    #[error("the metadata log has failed: {0}")]
     MetadataLog(LogFault),
     /// The metadata cannot be applied, or its log cannot be continued.
+    #[error("the metadata has failed: {0}")]
     Metadata(Arc<LoadFault>),
     /// Every log directory has failed.
+    #[error("all log directories have failed; the last error was: {0}")]
     AllDirectories(LogFault),
 }
 
@@ -115,43 +118,49 @@ impl NodeFault {
 }
 
 /// Why the metadata cannot be loaded or updated.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum LoadFault {
+    #[error("{0}")]
     Log(LogFault),
     /// The disk of the log has failed.
+    #[error("the disk of the metadata log has failed")]
     Offline,
-    Snapshot {
-        id: SnapshotId,
-        fault: SnapshotFault,
-    },
+    #[error("metadata snapshot {}: {fault}", .id.file_name())]
+    Snapshot { id: SnapshotId, fault: SnapshotFault },
     /// The file `bootstrap.checkpoint` of an older release is malformed.
+    #[error("bootstrap.checkpoint: {0}")]
     BootstrapCheckpoint(SnapshotFault),
     /// The log of the only voter is empty, but its node has partitions.
+    #[error("the log is missing or empty, although this node has partitions")]
     Missing,
     /// `bootstrap.checkpoint` contains no metadata.version that this release supports.
+    #[error("bootstrap.checkpoint contains no metadata.version that this release supports")]
     NoMetadataVersion,
     /// The log does not start at 0, and no snapshot contains the records before its start.
-    NoSnapshot {
-        log_start: i64,
-    },
+    #[error(
+        "the metadata log begins at offset {log_start}, and there is no snapshot of the records before it"
+    )]
+    NoSnapshot { log_start: i64 },
+    #[error("metadata log: {0}")]
     Batch(MetadataBatchFault),
-    Replay {
-        base_offset: i64,
-        fault: ReplayFault,
-    },
+    #[error("metadata log at offset {base_offset}: {fault}")]
+    Replay { base_offset: i64, fault: ReplayFault },
+    #[error("{0}")]
     Quorum(QuorumFault),
+    #[error("{0}")]
     Activation(ActivationFault),
     /// The active controller lacks records that this node knows to be committed.
+    #[error("the controller has lost committed records: {0}")]
     CommittedRecordsLost(Divergence),
     /// This controller is the only voter by its own log, but another one leads a quorum of the same cluster.
-    SecondQuorum {
-        leader_id: i32,
-    },
+    #[error(
+        "this controller is the only voter of its quorum, but controller {leader_id} leads another quorum \
+         of the same cluster"
+    )]
+    SecondQuorum { leader_id: i32 },
     /// A copy of the log ends before the records that its node knew to be committed.
-    Short {
-        end_offset: i64,
-        committed_end: i64,
-    },
+    #[error("the log ends at offset {end_offset}, but records up to {committed_end} were committed")]
+    Short { end_offset: i64, committed_end: i64 },
 }
 
 impl LoadFault {
@@ -223,50 +232,6 @@ impl fmt::Display for CoordinatorLogFault {
         }
     }
 }
-
-impl fmt::Display for LoadFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LoadFault::Log(fault) => fault.fmt(f),
-            LoadFault::Missing => {
-                f.write_str("the log is missing or empty, although this node has partitions")
-            }
-            LoadFault::Offline => f.write_str("the disk of the metadata log has failed"),
-            LoadFault::Snapshot { id, fault } => write!(f, "metadata snapshot {}: {fault}", id.file_name()),
-            LoadFault::BootstrapCheckpoint(fault) => write!(f, "bootstrap.checkpoint: {fault}"),
-            LoadFault::NoMetadataVersion => {
-                f.write_str("bootstrap.checkpoint contains no metadata.version that this release supports")
-            }
-            LoadFault::NoSnapshot { log_start } => {
-                write!(
-                    f,
-                    "the metadata log begins at offset {log_start}, and there is no snapshot of the records \
-                     before it"
-                )
-            }
-            LoadFault::Batch(fault) => write!(f, "metadata log: {fault}"),
-            LoadFault::Replay { base_offset, fault } => {
-                write!(f, "metadata log at offset {base_offset}: {fault}")
-            }
-            LoadFault::Quorum(fault) => fault.fmt(f),
-            LoadFault::Activation(fault) => fault.fmt(f),
-            LoadFault::CommittedRecordsLost(divergence) => {
-                write!(f, "the controller has lost committed records: {divergence}")
-            }
-            LoadFault::SecondQuorum { leader_id } => write!(
-                f,
-                "this controller is the only voter of its quorum, but controller {leader_id} leads another quorum of the \
-                 same cluster"
-            ),
-            LoadFault::Short { end_offset, committed_end } => write!(
-                f,
-                "the log ends at offset {end_offset}, but records up to {committed_end} were committed"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for LoadFault {}
 
 impl From<LogFault> for LoadFault {
     fn from(fault: LogFault) -> LoadFault {
@@ -351,17 +316,3 @@ impl fmt::Display for RegistrationFault {
         }
     }
 }
-
-impl fmt::Display for NodeFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            NodeFault::MetadataLog(fault) => write!(f, "the metadata log has failed: {fault}"),
-            NodeFault::Metadata(fault) => write!(f, "the metadata has failed: {fault}"),
-            NodeFault::AllDirectories(fault) => {
-                write!(f, "all log directories have failed; the last error was: {fault}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for NodeFault {}

@@ -4,7 +4,6 @@
 //! sends ten bytes uses a few bytes. The buffer of an incomplete frame has at most four times the size of what has
 //! arrived, unless the connection has already sent a complete frame of that size.
 
-use std::fmt;
 use std::io;
 use std::pin::pin;
 use std::task::{Context, Poll};
@@ -62,23 +61,14 @@ const WIDE_FRAME_BYTES_MIN: usize = 128 * 1024;
 const WIDE_BUFFER_BYTES: usize = 512 * 1024;
 
 /// An invalid frame size. The connection is closed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameFault {
     /// The size is zero or negative.
+    #[error("invalid request size {0}")]
     Size(i32),
     /// The size is above the listener's limit (`socket.request.max.bytes`), or the limit before authentication.
+    #[error("request size {size} is larger than socket.request.max.bytes={size_max}")]
     TooLarge { size: i32, size_max: usize },
-}
-
-impl fmt::Display for FrameFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FrameFault::Size(size) => write!(f, "invalid request size {size}"),
-            FrameFault::TooLarge { size, size_max } => {
-                write!(f, "request size {size} is larger than socket.request.max.bytes={size_max}")
-            }
-        }
-    }
 }
 
 /// A protocol that clients use on the wrong port.

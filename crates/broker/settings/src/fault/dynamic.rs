@@ -4,20 +4,25 @@ use super::remote::RetentionFault;
 use std::fmt;
 
 /// Why a change of dynamic settings is refused. `names` are printed as Java prints a set.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DynamicFault {
-    ReadOnly {
-        names: String,
-    },
+    #[error("Cannot update these configs dynamically: {names}")]
+    ReadOnly { names: String },
     /// Settings of a key store, which can only be set per listener.
-    WithoutListener {
-        names: String,
-    },
+    #[error(
+        "These security configs can be dynamically updated only per-listener using the listener prefix: \
+         {names}"
+    )]
+    WithoutListener { names: String },
     /// Settings of one broker, set for all brokers.
-    OfOneBroker {
-        names: String,
-    },
+    #[error("Cannot update these configs at default cluster level, broker id must be specified: {names}")]
+    OfOneBroker { names: String },
     /// A component of the running broker refuses the change.
+    // Kafka hands its inner exception to the constructor that takes a name and a value.
+    #[error(
+        "Invalid value org.apache.kafka.common.config.ConfigException: {0} for configuration Invalid \
+         dynamic configuration"
+    )]
     Reconfiguration(Reconfiguration),
 }
 
@@ -53,31 +58,6 @@ pub enum Reconfiguration {
         listener: String,
     },
     Retention(RetentionFault),
-}
-
-impl fmt::Display for DynamicFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DynamicFault::ReadOnly { names } => {
-                write!(f, "Cannot update these configs dynamically: {names}")
-            }
-            DynamicFault::WithoutListener { names } => write!(
-                f,
-                "These security configs can be dynamically updated only per-listener using the listener prefix: \
-                 {names}"
-            ),
-            DynamicFault::OfOneBroker { names } => write!(
-                f,
-                "Cannot update these configs at default cluster level, broker id must be specified: {names}"
-            ),
-            // Kafka hands its inner exception to the constructor that takes a name and a value.
-            DynamicFault::Reconfiguration(why) => write!(
-                f,
-                "Invalid value org.apache.kafka.common.config.ConfigException: {why} for configuration Invalid \
-                 dynamic configuration"
-            ),
-        }
-    }
 }
 
 impl fmt::Display for Reconfiguration {

@@ -90,55 +90,27 @@ impl fmt::Display for RemoteFault {
 
 /// Limits of time or size that are in the wrong order, of a topic or of a broker. Kafka: `LogConfig`,
 /// `DynamicLogConfig`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RetentionFault {
-    LocalUnlimited {
-        local: &'static str,
-        whole: &'static str,
-        most: i64,
-    },
-    LocalMore {
-        local: &'static str,
-        whole: &'static str,
-        value: i64,
-        most: i64,
-    },
-    CopyLag {
-        lag: &'static str,
-        local: &'static str,
-        value: i64,
-        most: i64,
-    },
+    #[error(
+        "Invalid value -1 for configuration {local}: Value must not be -1 as {whole} value is set as \
+         {most}."
+    )]
+    LocalUnlimited { local: &'static str, whole: &'static str, most: i64 },
+    #[error(
+        "Invalid value {value} for configuration {local}: Value must not be more than {whole} property \
+         value: {most}"
+    )]
+    LocalMore { local: &'static str, whole: &'static str, value: i64, most: i64 },
+    #[error(
+        "Invalid value {value} for configuration {lag}: Value must not exceed {local} (effective value: \
+         {most})"
+    )]
+    CopyLag { lag: &'static str, local: &'static str, value: i64, most: i64 },
     /// Without copies, the local retention must be the whole one.
-    LocalWithoutCopies {
-        local: &'static str,
-        whole: &'static str,
-    },
-}
-
-impl fmt::Display for RetentionFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            RetentionFault::LocalUnlimited { local, whole, most } => write!(
-                f,
-                "Invalid value -1 for configuration {local}: Value must not be -1 as {whole} value is set as \
-                 {most}."
-            ),
-            RetentionFault::LocalMore { local, whole, value, most } => write!(
-                f,
-                "Invalid value {value} for configuration {local}: Value must not be more than {whole} property \
-                 value: {most}"
-            ),
-            RetentionFault::CopyLag { lag, local, value, most } => write!(
-                f,
-                "Invalid value {value} for configuration {lag}: Value must not exceed {local} (effective value: \
-                 {most})"
-            ),
-            RetentionFault::LocalWithoutCopies { local, whole } => write!(
-                f,
-                "When `remote.log.copy.disable` is set to true, the `{local}` and `{whole}` must be set to the \
-                 identical value because there will be no more logs copied to the remote storage."
-            ),
-        }
-    }
+    #[error(
+        "When `remote.log.copy.disable` is set to true, the `{local}` and `{whole}` must be set to the \
+         identical value because there will be no more logs copied to the remote storage."
+    )]
+    LocalWithoutCopies { local: &'static str, whole: &'static str },
 }

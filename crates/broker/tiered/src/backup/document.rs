@@ -1,7 +1,5 @@
 //! Each JSON object of a backup is `{"version":1,"time_ms":...,"content":{...}}`. Readers ignore unknown members.
 
-use std::fmt;
-
 use bytes::Bytes;
 use klamm_records::crc::crc32c;
 use serde_json::{Map, Value};
@@ -12,9 +10,11 @@ use crate::store::{StoreFault, StoreFaultKind};
 const VERSION: i64 = 1;
 
 /// Why an object of a backup cannot be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BackupFault {
+    #[error("the object is malformed")]
     Malformed,
+    #[error("the object has version {0}, which needs a later release of Klamm")]
     UnknownVersion(i64),
 }
 
@@ -66,17 +66,6 @@ impl BackupFault {
     pub fn at(self, layout: &Layout, key: &str) -> StoreFault {
         let location = format!("{}{key}", layout.root);
         StoreFault { kind: StoreFaultKind::Damaged, location, cause: self.to_string() }
-    }
-}
-
-impl fmt::Display for BackupFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            BackupFault::Malformed => f.write_str("the object is malformed"),
-            BackupFault::UnknownVersion(version) => {
-                write!(f, "the object has version {version}, which needs a later release of Klamm")
-            }
-        }
     }
 }
 

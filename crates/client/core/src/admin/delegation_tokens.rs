@@ -24,7 +24,8 @@ pub struct Principal {
 }
 
 /// A text without a colon. `Display` is Kafka's message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("expected a string in format principalType:principalName but got {text}")]
 pub struct NoPrincipal {
     pub text: String,
 }
@@ -44,14 +45,6 @@ impl fmt::Display for Principal {
         write!(f, "{}:{}", self.principal_type, self.name)
     }
 }
-
-impl fmt::Display for NoPrincipal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "expected a string in format principalType:principalName but got {}", self.text)
-    }
-}
-
-impl std::error::Error for NoPrincipal {}
 
 #[derive(Clone, PartialEq, Eq)]
 pub struct DelegationToken {

@@ -5,16 +5,19 @@ use std::fmt;
 use klamm_base::ErrorCode;
 
 /// Why client and node do not accept each other. Another attempt with the same settings would fail again.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuthenticationFault {
     /// One side has refused the other's certificate or TLS version, or only one side uses TLS
     /// (Kafka: `SslAuthenticationException`).
+    #[error("{cause}")]
     Tls { cause: String },
     /// `error` is SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE, unless the node has sent
     /// another one.
+    #[error("{cause}")]
     Sasl { error: ErrorCode, cause: String },
     /// The client has no valid OAuth token.
+    #[error("{cause}")]
     Token { cause: String },
 }
 
@@ -25,18 +28,6 @@ impl AuthenticationFault {
         AuthenticationFault::Sasl { error: ErrorCode::SaslAuthenticationFailed, cause: cause.to_string() }
     }
 }
-
-impl fmt::Display for AuthenticationFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            AuthenticationFault::Tls { cause }
-            | AuthenticationFault::Sasl { cause, .. }
-            | AuthenticationFault::Token { cause } => f.write_str(cause),
-        }
-    }
-}
-
-impl std::error::Error for AuthenticationFault {}
 
 /// The causes of a failed TLS handshake that have a remedy of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,16 +44,9 @@ pub enum TlsRefusal {
 
 /// The source of a fault with a [`TlsRefusal`]. [`AuthenticationFault::Tls`] is part of the stable API of klamm-client, so it
 /// cannot get another field.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{fault}")]
 pub(crate) struct RefusedHandshake {
     pub fault: AuthenticationFault,
     pub refusal: TlsRefusal,
 }
-
-impl fmt::Display for RefusedHandshake {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.fault.fmt(f)
-    }
-}
-
-impl std::error::Error for RefusedHandshake {}

@@ -50,19 +50,12 @@ pub enum Unsupported {
 }
 
 /// The source of a fault at an address that a node has advertised, and at which it was never reached.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{source}")]
 struct Advertised {
     node_id: i32,
     source: Arc<io::Error>,
 }
-
-impl fmt::Display for Advertised {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.source.fmt(f)
-    }
-}
-
-impl std::error::Error for Advertised {}
 
 impl ClientFault {
     pub(crate) fn unauthenticated(address: &Address, fault: AuthenticationFault) -> ClientFault {

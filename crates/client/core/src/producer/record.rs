@@ -1,6 +1,5 @@
 //! Records that are sent, and their results.
 
-use std::fmt;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -67,11 +66,19 @@ pub struct Delivered {
 }
 
 /// Why a record was not appended, or may not have been.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum ProduceFault {
     /// The fault of the last request.
+    #[error("{0}")]
     Client(ClientFault),
     /// No result before `delivery.timeout.ms` was over; the record may be in the log.
+    #[error(
+        "Expiring {records} record(s) for {}-{}:{} ms has passed since batch creation. The request has not \
+         been sent, or no server response has been received yet.",
+        .partition.topic,
+        .partition.partition,
+        .age.as_millis()
+    )]
     Expired {
         partition: TopicPartition,
         /// Number of records in the batch.
@@ -79,33 +86,36 @@ pub enum ProduceFault {
         age: Duration,
     },
     /// The topic was not found in time.
-    NoMetadata {
-        topic: String,
-    },
-    NoSuchPartition {
-        topic: String,
-        partition: i32,
-    },
+    #[error("topic {topic} was not found in time")]
+    NoMetadata { topic: String },
+    #[error("topic {topic} has no partition {partition}")]
+    NoSuchPartition { topic: String, partition: i32 },
     /// The record is larger than `max.request.size`.
-    TooLarge {
-        size: usize,
-        max: usize,
-    },
+    #[error(
+        "The message is {size} bytes when serialized which is larger than {max}, which is the value of the \
+         max.request.size configuration."
+    )]
+    TooLarge { size: usize, max: usize },
     /// The record is larger than `buffer.memory`.
-    LargerThanMemory {
-        size: usize,
-        max: usize,
-    },
+    #[error(
+        "The message is {size} bytes when serialized which is larger than the total memory buffer you have \
+         configured with the buffer.memory configuration ({max})."
+    )]
+    LargerThanMemory { size: usize, max: usize },
     /// No memory became free within `max.block.ms`.
-    NoMemory {
-        size: usize,
-        waited: Duration,
-    },
+    #[error(
+        "Failed to allocate {size} bytes within the configured max blocking time {} ms.",
+        .waited.as_millis()
+    )]
+    NoMemory { size: usize, waited: Duration },
     /// The producer's transaction does not allow it.
+    #[error("{0}")]
     Transaction(TransactionFault),
     /// The transaction was aborted before the record was sent.
+    #[error("Failing batch since transaction was aborted")]
     TransactionAborted,
     /// The producer was dropped.
+    #[error("the producer was closed")]
     Closed,
 }
 
@@ -120,43 +130,3 @@ impl From<ClientFault> for ProduceFault {
         ProduceFault::Client(fault)
     }
 }
-
-impl fmt::Display for ProduceFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ProduceFault::Client(fault) => fault.fmt(f),
-            ProduceFault::Expired { partition, records, age } => write!(
-                f,
-                "Expiring {records} record(s) for {}-{}:{} ms has passed since batch creation. The request has not \
-                 been sent, or no server response has been received yet.",
-                partition.topic,
-                partition.partition,
-                age.as_millis()
-            ),
-            ProduceFault::NoMetadata { topic } => write!(f, "topic {topic} was not found in time"),
-            ProduceFault::NoSuchPartition { topic, partition } => {
-                write!(f, "topic {topic} has no partition {partition}")
-            }
-            ProduceFault::TooLarge { size, max } => write!(
-                f,
-                "The message is {size} bytes when serialized which is larger than {max}, which is the value of \
-                 the max.request.size configuration."
-            ),
-            ProduceFault::LargerThanMemory { size, max } => write!(
-                f,
-                "The message is {size} bytes when serialized which is larger than the total memory buffer you \
-                 have configured with the buffer.memory configuration ({max})."
-            ),
-            ProduceFault::NoMemory { size, waited } => write!(
-                f,
-                "Failed to allocate {size} bytes within the configured max blocking time {} ms.",
-                waited.as_millis()
-            ),
-            ProduceFault::Transaction(fault) => fault.fmt(f),
-            ProduceFault::TransactionAborted => f.write_str("Failing batch since transaction was aborted"),
-            ProduceFault::Closed => f.write_str("the producer was closed"),
-        }
-    }
-}
-
-impl std::error::Error for ProduceFault {}

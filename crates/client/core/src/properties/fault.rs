@@ -10,64 +10,78 @@ const NEEDS_SECURITY: &str =
     "needs Security::take before the other properties are read, and Cluster::with_security";
 
 /// Why the properties of a client are refused (Kafka: `ConfigException`, unless another class is named).
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum PropertiesFault {
     /// An invalid value.
+    #[error("{0}")]
     Config(ConfigFault),
-    InvalidUrl {
-        url: String,
-    },
-    InvalidPort {
-        url: String,
-    },
+    #[error("Invalid url in bootstrap.servers: {url}")]
+    InvalidUrl { url: String },
+    #[error("Invalid port in bootstrap.servers: {url}")]
+    InvalidPort { url: String },
     /// Neither brokers nor controllers are named.
+    #[error("You must set either bootstrap.servers or bootstrap.controllers")]
     NoBootstrap,
+    #[error("You cannot set both bootstrap.servers and bootstrap.controllers")]
     BothBootstraps,
-    InvalidOffsetReset {
-        value: String,
-    },
+    #[error(
+        "Invalid value {value} for configuration auto.offset.reset: Invalid value `{value}` for \
+         configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the \
+         format 'by_duration:<PnDTnHnMn.nS.>'."
+    )]
+    InvalidOffsetReset { value: String },
+    #[error("delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms")]
     DeliveryTimeoutTooShort,
+    #[error("Must set retries to non-zero when using the idempotent producer.")]
     IdempotenceNeedsRetries,
+    #[error(
+        "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee \
+         idempotence."
+    )]
     IdempotenceNeedsAllAcks,
-    IdempotenceInFlight {
-        given: i64,
-    },
+    #[error(
+        "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
+         Current value is {given}."
+    )]
+    IdempotenceInFlight { given: i64 },
+    #[error("Cannot set a transactional.id without also enabling idempotence.")]
     TransactionsNeedIdempotence,
+    #[error(
+        "Cannot set transaction.timeout.ms when transaction.two.phase.commit.enable is set to true. \
+         Transactions will not expire with two-phase commit enabled."
+    )]
     TwoPhaseCommitHasNoTimeout,
     /// Kafka: `InvalidConfigurationException`
+    #[error("enable.auto.commit cannot be set to true when default group id (null) is used.")]
     AutoCommitWithoutGroup,
-    NotInClassicGroups {
-        names: String,
-    },
-    NotInConsumerGroups {
-        names: String,
-    },
+    #[error("{names} cannot be set when group.protocol=CLASSIC")]
+    NotInClassicGroups { names: String },
+    #[error("{names} cannot be set when group.protocol=CONSUMER")]
+    NotInConsumerGroups { names: String },
     /// Kafka: `IllegalArgumentException`
+    #[error("Heartbeat must be set lower than the session timeout")]
     HeartbeatTooSlow,
     /// Kafka: `KafkaException`
-    UnknownClass {
-        class: String,
-    },
+    #[error("{class} ClassNotFoundException exception occurred")]
+    UnknownClass { class: String },
     /// A config provider that cannot be loaded.
-    UnknownProvider {
-        name: String,
-        class: String,
-    },
+    #[error(
+        "Invalid value {class} for configuration {name}: Could not load config provider class or one of \
+         its dependencies"
+    )]
+    UnknownProvider { name: String, class: String },
     /// The fault of a config provider or of a share consumer's setting, in Kafka's words.
-    Provider {
-        text: String,
-    },
+    #[error("{text}")]
+    Provider { text: String },
     /// Java: `PatternSyntaxException`
-    InvalidPattern {
-        pattern: String,
-    },
+    #[error("invalid regular expression: {pattern}")]
+    InvalidPattern { pattern: String },
     /// A store, login or source of tokens that cannot be used (Kafka: `KafkaException`).
+    #[error("{0}")]
     Security(SecurityFault),
     /// Supported by Kafka's clients, not by this one.
-    NotServed {
-        name: &'static str,
-        value: String,
-    },
+    #[error("{name}={value} {}", why_not(.name, .value))]
+    NotServed { name: &'static str, value: String },
 }
 
 impl From<ConfigFault> for PropertiesFault {
@@ -85,76 +99,6 @@ impl From<SecurityFault> for PropertiesFault {
     }
 }
 
-impl fmt::Display for PropertiesFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            PropertiesFault::Config(fault) => fault.fmt(f),
-            PropertiesFault::InvalidUrl { url } => write!(f, "Invalid url in bootstrap.servers: {url}"),
-            PropertiesFault::InvalidPort { url } => write!(f, "Invalid port in bootstrap.servers: {url}"),
-            PropertiesFault::NoBootstrap => {
-                f.write_str("You must set either bootstrap.servers or bootstrap.controllers")
-            }
-            PropertiesFault::BothBootstraps => {
-                f.write_str("You cannot set both bootstrap.servers and bootstrap.controllers")
-            }
-            PropertiesFault::InvalidOffsetReset { value } => write!(
-                f,
-                "Invalid value {value} for configuration auto.offset.reset: Invalid value `{value}` for \
-                 configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of \
-                 the format 'by_duration:<PnDTnHnMn.nS.>'."
-            ),
-            PropertiesFault::DeliveryTimeoutTooShort => f.write_str(
-                "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms",
-            ),
-            PropertiesFault::IdempotenceNeedsRetries => {
-                f.write_str("Must set retries to non-zero when using the idempotent producer.")
-            }
-            PropertiesFault::IdempotenceNeedsAllAcks => f.write_str(
-                "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee \
-                 idempotence.",
-            ),
-            PropertiesFault::IdempotenceInFlight { given } => write!(
-                f,
-                "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
-                 Current value is {given}."
-            ),
-            PropertiesFault::TransactionsNeedIdempotence => {
-                f.write_str("Cannot set a transactional.id without also enabling idempotence.")
-            }
-            PropertiesFault::TwoPhaseCommitHasNoTimeout => f.write_str(
-                "Cannot set transaction.timeout.ms when transaction.two.phase.commit.enable is set to true. \
-                 Transactions will not expire with two-phase commit enabled.",
-            ),
-            PropertiesFault::AutoCommitWithoutGroup => {
-                f.write_str("enable.auto.commit cannot be set to true when default group id (null) is used.")
-            }
-            PropertiesFault::NotInClassicGroups { names } => {
-                write!(f, "{names} cannot be set when group.protocol=CLASSIC")
-            }
-            PropertiesFault::NotInConsumerGroups { names } => {
-                write!(f, "{names} cannot be set when group.protocol=CONSUMER")
-            }
-            PropertiesFault::HeartbeatTooSlow => {
-                f.write_str("Heartbeat must be set lower than the session timeout")
-            }
-            PropertiesFault::UnknownClass { class } => {
-                write!(f, "{class} ClassNotFoundException exception occurred")
-            }
-            PropertiesFault::UnknownProvider { name, class } => write!(
-                f,
-                "Invalid value {class} for configuration {name}: Could not load config provider class or one of \
-                 its dependencies"
-            ),
-            PropertiesFault::Provider { text } => f.write_str(text),
-            PropertiesFault::InvalidPattern { pattern } => write!(f, "invalid regular expression: {pattern}"),
-            PropertiesFault::Security(fault) => fault.fmt(f),
-            PropertiesFault::NotServed { name, value } => {
-                write!(f, "{name}={value} {}", why_not(name, value))
-            }
-        }
-    }
-}
-
 fn why_not(name: &str, value: &str) -> String {
     match name {
         "security.protocol" => NEEDS_SECURITY.to_owned(),
@@ -162,8 +106,6 @@ fn why_not(name: &str, value: &str) -> String {
         _ => "is not supported by Klamm's client".to_owned(),
     }
 }
-
-impl std::error::Error for PropertiesFault {}
 
 /// What Kafka's clients log about their properties. `Display` is the line without date and logger.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,7 +10,8 @@ pub const SUBJECT_NOT_FOUND: i32 = 40401;
 pub const CONFIG_NOT_FOUND: i32 = 40408;
 
 /// `Display` names the URL, subject, version or id, and never credentials.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 #[non_exhaustive]
 pub struct RegistryFault {
     pub cause: Cause,
@@ -63,11 +64,3 @@ impl RegistryFault {
         RegistryFault { message: format!("{doing}: {}", self.message), ..self }
     }
 }
-
-impl fmt::Display for RegistryFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for RegistryFault {}

@@ -27,10 +27,12 @@ use crate::runtime::background;
 const CAPACITY_MIN: usize = 100;
 
 /// Why there is no result.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum Miss {
     /// Await the lookup, and call again.
+    #[error("the Schema Registry has not answered yet")]
     Pending(Lookup),
+    #[error("{0}")]
     Failed(RegistryFault),
 }
 
@@ -66,17 +68,6 @@ impl From<RegistryFault> for Miss {
         Miss::Failed(fault)
     }
 }
-
-impl fmt::Display for Miss {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Miss::Pending(_) => f.write_str("the Schema Registry has not answered yet"),
-            Miss::Failed(fault) => fault.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for Miss {}
 
 enum State<V> {
     Running(watch::Sender<Option<RegistryFault>>),

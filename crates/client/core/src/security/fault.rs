@@ -5,14 +5,17 @@ use std::fmt;
 use klamm_config::ConfigFault;
 
 /// Why the security settings of a client cannot be used. `Display` names the setting and the cause.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SecurityFault {
     /// An invalid value.
+    #[error("{0}")]
     Config(ConfigFault),
     /// A key store or trust store cannot be read, or a TLS setting is not supported.
+    #[error("{0}")]
     Tls(String),
     /// The JAAS entry is missing or invalid, or the mechanism or the source of its tokens cannot be used.
+    #[error("{0}")]
     Sasl(String),
 }
 
@@ -31,14 +34,3 @@ impl From<ConfigFault> for SecurityFault {
         SecurityFault::Config(fault)
     }
 }
-
-impl fmt::Display for SecurityFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SecurityFault::Config(fault) => fault.fmt(f),
-            SecurityFault::Tls(cause) | SecurityFault::Sasl(cause) => f.write_str(cause),
-        }
-    }
-}
-
-impl std::error::Error for SecurityFault {}

@@ -68,33 +68,18 @@ impl fmt::Display for DecodeError {
 impl std::error::Error for DecodeError {}
 
 /// The values do not fit the version (Kafka throws UnsupportedVersionException), or the type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
     /// The message has no such version.
+    #[error("{message} has no version {version}")]
     UnsupportedVersion { message: &'static str, version: i16 },
     /// A field that may not be dropped has a value, and the version has no such field.
+    #[error("{field} is set, and version {version} has no such field")]
     FieldNotInVersion { field: &'static str, version: i16 },
     /// Null where this version has none.
+    #[error("{field} is null, and version {version} has no null there")]
     UnexpectedNull { field: &'static str, version: i16 },
     /// A string of more than 32,767 bytes, or anything of more than 2^31 - 1.
+    #[error("a value of {len} bytes is too long")]
     TooLong { len: usize },
 }
-
-impl fmt::Display for EncodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            EncodeError::UnsupportedVersion { message, version } => {
-                write!(f, "{message} has no version {version}")
-            }
-            EncodeError::FieldNotInVersion { field, version } => {
-                write!(f, "{field} is set, and version {version} has no such field")
-            }
-            EncodeError::UnexpectedNull { field, version } => {
-                write!(f, "{field} is null, and version {version} has no null there")
-            }
-            EncodeError::TooLong { len } => write!(f, "a value of {len} bytes is too long"),
-        }
-    }
-}
-
-impl std::error::Error for EncodeError {}

@@ -1,9 +1,8 @@
 //! A setting of encryption, authentication or authorization that cannot be honoured.
 
-use std::fmt;
-
 /// The message names the setting and the cause, and never contains a secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct SecurityFault {
     pub message: String,
     /// The remedy: a sentence without its full stop.
@@ -22,11 +21,5 @@ impl SecurityFault {
     /// The same fault, in the settings of one listener.
     pub fn of_listener(self, listener: &str) -> SecurityFault {
         SecurityFault { message: format!("listener {listener}: {}", self.message), ..self }
-    }
-}
-
-impl fmt::Display for SecurityFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
     }
 }

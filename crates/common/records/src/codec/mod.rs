@@ -79,32 +79,21 @@ impl Default for Limits {
 }
 
 /// Why a stream does not decompress.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodecFault {
     /// The bytes are not a stream of this codec, are damaged, or have a form that Kafka refuses too.
+    #[error("corrupt {} stream", .0.name())]
     Corrupt(CompressionType),
     /// More output than [`Limits::decompressed_bytes_max`].
+    #[error("batch decompresses to more than {limit} bytes")]
     TooLarge { limit: u64 },
     /// A zstd frame with a window above [`Limits::zstd_window_log_max`].
+    #[error("zstd window larger than 2^{window_log_max} bytes")]
     WindowTooLarge { window_log_max: u32 },
     /// Some consumers could not read the stream. Only with [`Quirks::Refused`].
+    #[error("{0}, so some consumers could not read the batch")]
     Quirk(Quirk),
 }
-
-impl std::fmt::Display for CodecFault {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Corrupt(codec) => write!(f, "corrupt {} stream", codec.name()),
-            Self::TooLarge { limit } => write!(f, "batch decompresses to more than {limit} bytes"),
-            Self::WindowTooLarge { window_log_max } => {
-                write!(f, "zstd window larger than 2^{window_log_max} bytes")
-            }
-            Self::Quirk(quirk) => write!(f, "{quirk}, so some consumers could not read the batch"),
-        }
-    }
-}
-
-impl std::error::Error for CodecFault {}
 
 /// Buffers and codec states that are kept from batch to batch. One per worker; a new one allocates
 /// nothing until the first compressed batch, and what a huge batch made it grow to is given back.

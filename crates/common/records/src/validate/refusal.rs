@@ -3,33 +3,45 @@
 use crate::{BatchFault, RecordFault};
 
 /// The comments name the error code of the protocol that goes with each.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// INVALID_RECORD: no whole batch (nothing, null, or cut off).
+    #[error("no complete record batch")]
     NoBatch,
     /// INVALID_RECORD: more than one batch.
+    #[error("more than one record batch")]
     SeveralBatches,
     /// INVALID_RECORD: a batch of magic 0 or 1.
+    #[error("record batch with magic {magic}; only 2 is supported")]
     OldMagic { magic: i8 },
     /// CORRUPT_MESSAGE: impossible length, unknown magic, or wrong CRC.
+    #[error("{0}")]
     Corrupt(BatchFault),
     /// UNSUPPORTED_COMPRESSION_TYPE: zstd in a version of Produce that has none.
+    #[error("zstd is not supported in this version of the request")]
     ZstdNotAllowed,
     /// MESSAGE_TOO_LARGE.
+    #[error("the batch has {size} bytes, more than the maximum of {max}")]
     TooLarge { size: usize, max: usize },
     /// INVALID_RECORD: base offset other than 0.
+    #[error("base offset {base_offset} instead of 0")]
     BadBaseOffset { base_offset: i64 },
     /// INVALID_RECORD: count not positive, or not equal to the offset range.
+    #[error("record count {count} with last offset delta {last_offset_delta}")]
     BadCount { count: i32, last_offset_delta: i32 },
     /// INVALID_RECORD: a control batch from a client.
+    #[error("control batch from a client")]
     ControlBatch,
     /// INVALID_RECORD: a producer id with a negative base sequence.
+    #[error("producer id with base sequence {base_sequence}")]
     BadSequence { base_sequence: i32 },
     /// INVALID_RECORD: records that cannot be read. (Kafka has no error of its own for an unknown codec
     /// or a stream that does not decompress: an unexpected exception becomes UNKNOWN_SERVER_ERROR.)
+    #[error("{0}")]
     Records(RecordFault),
     /// INVALID_TIMESTAMP if any of them is about a timestamp, else INVALID_RECORD: single records are
     /// at fault. Goes into the response's record errors from version 8 on.
+    #[error("{} records rejected", .0.total)]
     RecordErrors(RecordErrors),
 }
 
@@ -106,30 +118,3 @@ pub enum SchemaIdFault {
     UnknownId { id: i32 },
     OtherSubject { id: i32 },
 }
-
-impl std::fmt::Display for Refusal {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::NoBatch => write!(f, "no complete record batch"),
-            Self::SeveralBatches => write!(f, "more than one record batch"),
-            Self::OldMagic { magic } => write!(f, "record batch with magic {magic}; only 2 is supported"),
-            Self::Corrupt(fault) => fault.fmt(f),
-            Self::ZstdNotAllowed => write!(f, "zstd is not supported in this version of the request"),
-            Self::TooLarge { size, max } => {
-                write!(f, "the batch has {size} bytes, more than the maximum of {max}")
-            }
-            Self::BadBaseOffset { base_offset } => write!(f, "base offset {base_offset} instead of 0"),
-            Self::BadCount { count, last_offset_delta } => {
-                write!(f, "record count {count} with last offset delta {last_offset_delta}")
-            }
-            Self::ControlBatch => write!(f, "control batch from a client"),
-            Self::BadSequence { base_sequence } => {
-                write!(f, "producer id with base sequence {base_sequence}")
-            }
-            Self::Records(fault) => fault.fmt(f),
-            Self::RecordErrors(errors) => write!(f, "{} records rejected", errors.total),
-        }
-    }
-}
-
-impl std::error::Error for Refusal {}

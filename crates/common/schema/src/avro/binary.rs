@@ -1,7 +1,5 @@
 //! Numbers, lengths and blocks in Avro's binary encoding, and what can be wrong with data.
 
-use std::fmt;
-
 use crate::budget::{Budget, Exhausted};
 use crate::document::DEPTH_MAX;
 use crate::fault::SchemaFault;
@@ -15,7 +13,8 @@ pub(super) fn budget_for(input_bytes: usize) -> Budget {
 }
 
 /// Why data does not fit its schema.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{cause}")]
 pub struct DataFault {
     /// Fields, keys and positions, the innermost first.
     path: Vec<String>,
@@ -39,14 +38,6 @@ impl DataFault {
         self
     }
 }
-
-impl fmt::Display for DataFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.cause)
-    }
-}
-
-impl std::error::Error for DataFault {}
 
 impl From<Exhausted> for DataFault {
     fn from(limit: Exhausted) -> DataFault {

@@ -3,7 +3,6 @@
 //! Every node of a cluster must reach the same decision, so the same texts are accepted and matched as by Kafka, which
 //! compares addresses as text and reads networks with Apache Commons Net.
 
-use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::binding::WILDCARD;
@@ -56,17 +55,13 @@ pub struct Network {
 }
 
 /// Why a text is no network. `Display` is Kafka's message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NetworkFault {
     /// `why` is empty, or begins with a dash.
-    Malformed {
-        text: String,
-        why: &'static str,
-    },
-    OutOfRange {
-        value: u32,
-        max: u32,
-    },
+    #[error("Could not parse [{text}]{why}")]
+    Malformed { text: String, why: &'static str },
+    #[error("Value [{value}] not in range [0,{max}]")]
+    OutOfRange { value: u32, max: u32 },
 }
 
 impl Network {
@@ -135,14 +130,3 @@ fn number(text: &str, digits_max: usize) -> Option<u32> {
 fn malformed(text: &str, why: &'static str) -> NetworkFault {
     NetworkFault::Malformed { text: text.to_owned(), why }
 }
-
-impl fmt::Display for NetworkFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            NetworkFault::Malformed { text, why } => write!(f, "Could not parse [{text}]{why}"),
-            NetworkFault::OutOfRange { value, max } => write!(f, "Value [{value}] not in range [0,{max}]"),
-        }
-    }
-}
-
-impl std::error::Error for NetworkFault {}

@@ -1,11 +1,10 @@
 //! Why settings of SASL cannot be used.
 
-use std::fmt;
-
 use klamm_config::ConfigFault;
 
 /// Settings that cannot be honoured. It contains no secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{setting}: {cause}; {remedy}")]
 pub struct SetupFault {
     /// The name of a setting, or the path of a file.
     pub setting: String,
@@ -28,11 +27,3 @@ impl From<ConfigFault> for SetupFault {
         SetupFault::new("SASL", fault.to_string(), fault.advice().unwrap_or("correct the value"))
     }
 }
-
-impl fmt::Display for SetupFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}; {}", self.setting, self.cause, self.remedy)
-    }
-}
-
-impl std::error::Error for SetupFault {}

@@ -9,12 +9,15 @@ use mysql_common::io::ParseBuf;
 use mysql_common::packets::ErrPacket;
 
 /// Why a call has failed. Only after a [`ServerError`] can the connection be used again.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
+    #[error("the database reports: {:.1000} (error {})", .0.message, .0.code)]
     Server(ServerError),
     /// The server cannot be reached, has closed the connection, or is silent.
+    #[error("{0}")]
     Network(String),
     /// The options or a statement cannot be used, TLS or the login is impossible, or the server violates the protocol.
+    #[error("{0}")]
     Invalid(String),
 }
 
@@ -115,16 +118,3 @@ impl From<io::Error> for Error {
         }
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Server(error) => {
-                write!(f, "the database reports: {:.1000} (error {})", error.message, error.code)
-            }
-            Error::Network(message) | Error::Invalid(message) => f.write_str(message),
-        }
-    }
-}
-
-impl std::error::Error for Error {}

@@ -55,6 +55,7 @@ pub struct Nodes<'a> {
     pub locals: Vec<&'a Local>,
     pub expressions: Vec<&'a Expr>,
     pub macros: Vec<&'a Macro>,
+    pub attributes: Vec<&'a Attribute>,
     /// The paths outside of `use` items.
     pub paths: Vec<&'a Path>,
     /// The lines of the items that are outside the scope.
@@ -116,6 +117,11 @@ impl<'a> Visit<'a> for Nodes<'a> {
     fn visit_macro(&mut self, call: &'a Macro) {
         self.macros.push(call);
         visit::visit_macro(self, call);
+    }
+
+    fn visit_attribute(&mut self, attribute: &'a Attribute) {
+        self.attributes.push(attribute);
+        visit::visit_attribute(self, attribute);
     }
 
     fn visit_path(&mut self, path: &'a Path) {

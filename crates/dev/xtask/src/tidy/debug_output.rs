@@ -49,6 +49,10 @@ fn offending_lines(source: &Source) -> Vec<usize> {
         let calls = nodes.macros.iter().filter(|call| ends_with(&call.path, name));
         lines.extend(calls.flat_map(|call| debug_formats(call.tokens.clone())));
     }
+    // The messages of `thiserror`.
+    let messages = nodes.attributes.iter().filter(|attribute| attribute.path().is_ident("error"));
+    let messages = messages.filter_map(|attribute| attribute.meta.require_list().ok());
+    lines.extend(messages.flat_map(|message| debug_formats(message.tokens.clone())));
     for item in &nodes.items {
         if let Item::Impl(block) = item
             && block.trait_.as_ref().is_some_and(|(name, _)| ends_with(name, "Debug"))
@@ -112,8 +116,9 @@ mod tests {
             r#"    {0:02x?}", bytes);"#,
             r#"tracing::warn!(?fault, "failed");"#,
             r#"info!(id, state = ?self.state, "changed");"#,
+            r#"enum Fault { #[error("a {0:?}")] A(Why) }"#,
         ];
-        assert_eq!(lines_of(&lines), [1, 2, 4, 5, 6]);
+        assert_eq!(lines_of(&lines), [1, 2, 4, 5, 6, 7]);
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! The newest metadata in a log directory that another process may be writing (Kafka: `MetadataLoader`).
 
-use std::fmt;
 use std::path::Path;
 
 use klamm_log::directory::metadata_dir;
@@ -15,23 +14,16 @@ use klamm_metadata::snapshot::{self, SnapshotContent, SnapshotFault};
 use klamm_metadata::{ImageHistory, MetadataImage, ReplayFault};
 
 /// Why the metadata cannot be read.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum MetadataFault {
+    #[error("{0}")]
     Log(LogFault),
+    #[error("{}: {fault}", .id.file_name())]
     Snapshot { id: SnapshotId, fault: SnapshotFault },
+    #[error("{0}")]
     Batch(MetadataBatchFault),
+    #[error("record batch at offset {offset}: {fault}")]
     Replay { offset: i64, fault: ReplayFault },
-}
-
-impl fmt::Display for MetadataFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            MetadataFault::Log(fault) => fault.fmt(f),
-            MetadataFault::Snapshot { id, fault } => write!(f, "{}: {fault}", id.file_name()),
-            MetadataFault::Batch(fault) => fault.fmt(f),
-            MetadataFault::Replay { offset, fault } => write!(f, "record batch at offset {offset}: {fault}"),
-        }
-    }
 }
 
 impl From<LogFault> for MetadataFault {

@@ -61,11 +61,19 @@ impl StorageFault {
 }
 
 /// Kafka: `MetaPropertiesEnsemble.verify`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IdentityFault {
+    #[error("Invalid cluster.id in: {path}. Expected {expected}, but read {read}")]
     ClusterId { path: String, expected: String, read: String },
+    #[error(
+        "Stored node id {read} doesn't match previous node id {expected} in {path}. If you moved your \
+         data, make sure your configured node id matches. If you intend to create a new node, you should \
+         remove all data in your data directories."
+    )]
     NodeId { path: String, expected: i32, read: i32 },
+    #[error("Invalid reserved directory ID {id} found in {dir}")]
     ReservedDirectoryId { dir: String, id: Uuid },
+    #[error("Duplicate directory ID Optional[{id}] found. It was the ID of {other}, but also of {dir}")]
     SharedDirectoryId { dir: String, other: String, id: Uuid },
 }
 
@@ -117,21 +125,35 @@ pub enum FlagFault {
 }
 
 /// An entry of `--initial-controllers`. Kafka: `DynamicVoter.parse`, `DynamicVoters`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VoterFault {
+    #[error("No @ found in dynamic voter string.")]
     NoAt,
+    #[error("Invalid @ at beginning of dynamic voter string.")]
     BeginsWithAt,
+    #[error("Failed to parse node id in dynamic voter string.")]
     NodeId,
+    #[error("Invalid negative node id {id} in dynamic voter string.")]
     NegativeNodeId { id: i32 },
+    #[error("No hostname found after node id.")]
     NoHost,
+    #[error("Hostname began with left bracket, but no right bracket was found.")]
     OpenBracket,
+    #[error("No colon following hostname could be found.")]
     NoColonAfterHost,
+    #[error("Port section must start with a colon.")]
     NoColonBeforePort,
+    #[error("No colon following port could be found.")]
     NoColonAfterPort,
+    #[error("Failed to parse port in dynamic voter string.")]
     Port,
+    #[error("Invalid port {port} in dynamic voter string.")]
     PortOutOfRange { port: i32 },
+    #[error("Failed to parse directory ID in dynamic voter string.")]
     DirectoryId,
+    #[error("No voters given.")]
     None,
+    #[error("Node id {id} was specified more than once.")]
     SameNodeId { id: i32 },
 }
 
@@ -160,29 +182,6 @@ impl fmt::Display for StorageFault {
 }
 
 impl std::error::Error for StorageFault {}
-
-impl fmt::Display for IdentityFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            IdentityFault::ClusterId { path, expected, read } => {
-                write!(f, "Invalid cluster.id in: {path}. Expected {expected}, but read {read}")
-            }
-            IdentityFault::NodeId { path, expected, read } => write!(
-                f,
-                "Stored node id {read} doesn't match previous node id {expected} in {path}. If you moved your \
-                 data, make sure your configured node id matches. If you intend to create a new node, you should \
-                 remove all data in your data directories."
-            ),
-            IdentityFault::ReservedDirectoryId { dir, id } => {
-                write!(f, "Invalid reserved directory ID {id} found in {dir}")
-            }
-            IdentityFault::SharedDirectoryId { dir, other, id } => write!(
-                f,
-                "Duplicate directory ID Optional[{id}] found. It was the ID of {other}, but also of {dir}"
-            ),
-        }
-    }
-}
 
 impl fmt::Display for FlagFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -238,33 +237,6 @@ impl fmt::Display for FlagFault {
                 write!(f, "Feature level {level} is not supported for feature {name}")
             }
             FlagFault::DependencyUnknownMetadataLevel { level } => write!(f, "Unknown metadata.version {level}"),
-        }
-    }
-}
-
-impl fmt::Display for VoterFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            VoterFault::NoAt => f.write_str("No @ found in dynamic voter string."),
-            VoterFault::BeginsWithAt => f.write_str("Invalid @ at beginning of dynamic voter string."),
-            VoterFault::NodeId => f.write_str("Failed to parse node id in dynamic voter string."),
-            VoterFault::NegativeNodeId { id } => {
-                write!(f, "Invalid negative node id {id} in dynamic voter string.")
-            }
-            VoterFault::NoHost => f.write_str("No hostname found after node id."),
-            VoterFault::OpenBracket => {
-                f.write_str("Hostname began with left bracket, but no right bracket was found.")
-            }
-            VoterFault::NoColonAfterHost => f.write_str("No colon following hostname could be found."),
-            VoterFault::NoColonBeforePort => f.write_str("Port section must start with a colon."),
-            VoterFault::NoColonAfterPort => f.write_str("No colon following port could be found."),
-            VoterFault::Port => f.write_str("Failed to parse port in dynamic voter string."),
-            VoterFault::PortOutOfRange { port } => {
-                write!(f, "Invalid port {port} in dynamic voter string.")
-            }
-            VoterFault::DirectoryId => f.write_str("Failed to parse directory ID in dynamic voter string."),
-            VoterFault::None => f.write_str("No voters given."),
-            VoterFault::SameNodeId { id } => write!(f, "Node id {id} was specified more than once."),
         }
     }
 }

@@ -5,7 +5,6 @@
 //! password; `iterations` is 4096 unless given. A value may be in double quotes and has no comma.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use klamm_base::base64;
 use klamm_base::rng::Rng;
@@ -16,22 +15,38 @@ use klamm_security::sasl::scram::{Hash as Mechanism, ITERATIONS_MAX, ITERATIONS_
 const SALT_BYTES: usize = 24;
 
 /// Why an argument is invalid, with Kafka's messages.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ScramFault {
+    #[error("Failed to find equals sign in SCRAM argument '{argument}'")]
     NoMechanism { argument: String },
+    #[error("The add-scram mechanism {name} is not supported.")]
     Mechanism { name: String },
+    #[error("Expected configuration string to start with [")]
     NotOpened,
+    #[error("Expected configuration string to end with ]")]
     NotClosed,
+    #[error("No equals sign found in SCRAM component: {component}")]
     NoValue { component: String },
+    #[error("You must supply 'name' to add-scram")]
     NoName,
+    #[error("Failed to decode given salt: {text}")]
     Salt { text: String },
+    #[error("Failed to parse iterations count: {text}")]
     Iterations { text: String },
+    #[error("You must supply one of 'password' or 'saltedpassword' to add-scram")]
     NoPassword,
+    #[error("You must supply 'salt' with 'saltedpassword' to add-scram")]
     NoSalt,
+    #[error("Failed to decode given saltedPassword: {text}")]
     SaltedPassword { text: String },
+    #[error("Unknown SCRAM configurations: {}", .names.join(", "))]
     Unknown { names: Vec<String> },
+    #[error("The 'iterations' value must be >= {ITERATIONS_MIN} for add-scram using {mechanism}")]
     TooFewIterations { mechanism: Mechanism },
+    #[error("The 'iterations' value must be <= {ITERATIONS_MAX} for add-scram using {mechanism}")]
     TooManyIterations { mechanism: Mechanism },
+    // Java's message.
+    #[error("Empty key")]
     EmptyPassword,
 }
 
@@ -130,45 +145,6 @@ pub(crate) fn salted(
         return Err(ScramFault::EmptyPassword);
     }
     Ok(mechanism.salted_password(password, salt, iterations))
-}
-
-impl fmt::Display for ScramFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ScramFault::NoMechanism { argument } => {
-                write!(f, "Failed to find equals sign in SCRAM argument '{argument}'")
-            }
-            ScramFault::Mechanism { name } => write!(f, "The add-scram mechanism {name} is not supported."),
-            ScramFault::NotOpened => f.write_str("Expected configuration string to start with ["),
-            ScramFault::NotClosed => f.write_str("Expected configuration string to end with ]"),
-            ScramFault::NoValue { component } => {
-                write!(f, "No equals sign found in SCRAM component: {component}")
-            }
-            ScramFault::NoName => f.write_str("You must supply 'name' to add-scram"),
-            ScramFault::Salt { text } => write!(f, "Failed to decode given salt: {text}"),
-            ScramFault::Iterations { text } => write!(f, "Failed to parse iterations count: {text}"),
-            ScramFault::NoPassword => {
-                f.write_str("You must supply one of 'password' or 'saltedpassword' to add-scram")
-            }
-            ScramFault::NoSalt => f.write_str("You must supply 'salt' with 'saltedpassword' to add-scram"),
-            ScramFault::SaltedPassword { text } => {
-                write!(f, "Failed to decode given saltedPassword: {text}")
-            }
-            ScramFault::Unknown { names } => write!(f, "Unknown SCRAM configurations: {}", names.join(", ")),
-            ScramFault::TooFewIterations { mechanism } => {
-                write!(
-                    f,
-                    "The 'iterations' value must be >= {ITERATIONS_MIN} for add-scram using {mechanism}"
-                )
-            }
-            ScramFault::TooManyIterations { mechanism } => write!(
-                f,
-                "The 'iterations' value must be <= {ITERATIONS_MAX} for add-scram using {mechanism}"
-            ),
-            // Java's message.
-            ScramFault::EmptyPassword => f.write_str("Empty key"),
-        }
-    }
 }
 
 #[cfg(test)]

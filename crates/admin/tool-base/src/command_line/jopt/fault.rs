@@ -1,22 +1,23 @@
 //! Exceptions of joptsimple, with their messages.
 
-use std::fmt;
-
 use klamm_java::java_list;
 
 /// Why a command line was not understood.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum JoptFault {
+    #[error("{0} is not a recognized option")]
     Unrecognized(String),
+    #[error("Option {0} requires an argument")]
     MissingValue(&'static str),
     /// One value was asked for.
+    #[error("Found multiple arguments for option {0}, but you asked for only one")]
     Multiple(&'static str),
-    Unreadable {
-        option: &'static str,
-        value: String,
-    },
+    #[error("Cannot parse argument '{value}' of option {option}")]
+    Unreadable { option: &'static str, value: String },
+    #[error("Missing required option(s) {}", java_list(.0))]
     MissingRequired(Vec<&'static str>),
     /// Options that need others.
+    #[error("Option(s) {} are unavailable given other options on the command line", java_list(.0))]
     Unavailable(Vec<&'static str>),
 }
 
@@ -30,29 +31,6 @@ impl JoptFault {
             JoptFault::Unreadable { .. } => "joptsimple.OptionArgumentConversionException",
             JoptFault::MissingRequired(_) => "joptsimple.MissingRequiredOptionsException",
             JoptFault::Unavailable(_) => "joptsimple.UnavailableOptionException",
-        }
-    }
-}
-
-impl fmt::Display for JoptFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            JoptFault::Unrecognized(option) => write!(f, "{option} is not a recognized option"),
-            JoptFault::MissingValue(option) => write!(f, "Option {option} requires an argument"),
-            JoptFault::Multiple(option) => {
-                write!(f, "Found multiple arguments for option {option}, but you asked for only one")
-            }
-            JoptFault::Unreadable { option, value } => {
-                write!(f, "Cannot parse argument '{value}' of option {option}")
-            }
-            JoptFault::MissingRequired(options) => {
-                write!(f, "Missing required option(s) {}", java_list(options))
-            }
-            JoptFault::Unavailable(options) => write!(
-                f,
-                "Option(s) {} are unavailable given other options on the command line",
-                java_list(options)
-            ),
         }
     }
 }

@@ -57,41 +57,26 @@ impl fmt::Display for Operation {
 }
 
 /// Why an operation of a transactional producer has failed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum TransactionFault {
     /// The transaction must be aborted; then the producer can begin the next one. After `init_transactions`, it can be
     /// called again.
+    #[error("the transaction must be aborted: {0}")]
     Abortable(Arc<ProduceFault>),
     /// The producer cannot be used any more. Its transaction, if one is open, is aborted by the next producer with the
     /// same `transactional.id`, or after `transaction.timeout.ms`.
+    #[error("the producer cannot continue: {0}")]
     Fatal(Arc<ProduceFault>),
     /// No result within `max.block.ms`. The operation continues; call the same function again to wait for its result.
+    #[error("{operation} has no result yet; call it again")]
     TimedOut { operation: Operation },
     /// An earlier operation has timed out, and its function must be called again first.
+    #[error("{operation}: {earlier} has timed out and must be called again first")]
     Unfinished { operation: Operation, earlier: Operation },
     /// The producer's state does not allow the operation.
+    #[error("{operation} is not possible in state {state}")]
     InvalidState { operation: Operation, state: State },
     /// The producer has no `transactional.id`.
+    #[error("the producer has no transactional.id")]
     NotTransactional,
 }
-
-impl fmt::Display for TransactionFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            TransactionFault::Abortable(cause) => write!(f, "the transaction must be aborted: {cause}"),
-            TransactionFault::Fatal(cause) => write!(f, "the producer cannot continue: {cause}"),
-            TransactionFault::TimedOut { operation } => {
-                write!(f, "{operation} has no result yet; call it again")
-            }
-            TransactionFault::Unfinished { operation, earlier } => {
-                write!(f, "{operation}: {earlier} has timed out and must be called again first")
-            }
-            TransactionFault::InvalidState { operation, state } => {
-                write!(f, "{operation} is not possible in state {state}")
-            }
-            TransactionFault::NotTransactional => f.write_str("the producer has no transactional.id"),
-        }
-    }
-}
-
-impl std::error::Error for TransactionFault {}

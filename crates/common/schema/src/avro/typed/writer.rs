@@ -14,7 +14,8 @@ use crate::avro::types::{Id, Kind, Record, Type, Types};
 static KEY: Type = Type { kind: Kind::String, naming: None, properties: Vec::new() };
 
 /// The value does not have the exact type. It has no details, because the caller then tries a conversion that names the cause.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("the value does not have the type of the schema")]
 pub(super) struct Mismatch;
 
 type Writing = Result<(), Mismatch>;
@@ -422,14 +423,6 @@ impl ser::SerializeMap for Parts<'_> {
         self.finish()
     }
 }
-
-impl fmt::Display for Mismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the value does not have the type of the schema")
-    }
-}
-
-impl std::error::Error for Mismatch {}
 
 impl ser::Error for Mismatch {
     fn custom<T: fmt::Display>(_: T) -> Mismatch {

@@ -1,20 +1,13 @@
 //! Splits JAAS text into tokens, as Java's `StreamTokenizer` does. Words may contain more characters than in Java.
 
-use std::fmt;
-
 /// Where and why JAAS text is invalid. It quotes nothing, because any word may be a part of a password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{what} (line {line}, column {column})")]
 pub struct SyntaxFault {
     /// Number of the line, counted from 1.
     pub line: usize,
     pub column: usize,
     pub what: &'static str,
-}
-
-impl fmt::Display for SyntaxFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (line {}, column {})", self.what, self.line, self.column)
-    }
 }
 
 #[derive(PartialEq, Eq)]

@@ -1,7 +1,5 @@
 //! A token as its client sees it. Kafka: `ClientJwtValidator`, `JwtResponseParser`.
 
-use std::fmt;
-
 use klamm_config::sasl::Secret;
 use klamm_java::java_trim;
 
@@ -16,7 +14,8 @@ pub struct BearerToken {
 }
 
 /// Why a file or a response has no usable token. It quotes nothing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct TokenFault(String);
 
 impl BearerToken {
@@ -61,11 +60,3 @@ impl BearerToken {
         )
     }
 }
-
-impl fmt::Display for TokenFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for TokenFault {}

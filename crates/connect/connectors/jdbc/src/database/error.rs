@@ -1,14 +1,14 @@
 //! An error of either client.
 
-use std::fmt;
-
 use klamm_connect_api::{Failure, FailureKind};
 use klamm_connect_mysql as mysql;
 use klamm_connect_postgres::connection as postgres;
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Error {
+    #[error("{0}")]
     Postgres(postgres::Error),
+    #[error("{0}")]
     Mysql(mysql::Error),
 }
 
@@ -47,15 +47,6 @@ impl From<Error> for Failure {
         match error {
             Error::Postgres(error) => error.into(),
             Error::Mysql(error) => error.into(),
-        }
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Postgres(error) => error.fmt(f),
-            Error::Mysql(error) => error.fmt(f),
         }
     }
 }
