@@ -89,12 +89,6 @@ impl Statistics {
 
     /// The metrics in the text format of Prometheus, with the label `client_id` and names such as
     /// `kafka_producer_connection_creation_total`.
-    ///
-    /// ```
-    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// let body_of_metrics_page = producer.statistics().to_prometheus();
-    /// # Ok(()) }
-    /// ```
     pub fn to_prometheus(&self) -> String {
         let mut text = String::new();
         for family in self.metrics().chunk_by(|one, next| one.name == next.name) {

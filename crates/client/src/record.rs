@@ -53,12 +53,6 @@ pub struct ProducerRecord<'a, K: ?Sized, V: ?Sized> {
 
 impl<'a, K: ?Sized, V: ?Sized> ProducerRecord<'a, K, V> {
     /// A record without key and value. In a compacted topic, one without a value deletes its key.
-    ///
-    /// ```
-    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.send(klamm_client::ProducerRecord::new("customers").key("customer-7")).await?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(topic: &'a str) -> Self {
         ProducerRecord {
             topic,
@@ -120,23 +114,11 @@ impl<'a, K: ?Sized, V: ?Sized> ProducerRecord<'a, K, V> {
     }
 
     /// Sends the record to this partition, whatever its key is.
-    ///
-    /// ```
-    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.send(klamm_client::ProducerRecord::new("orders").value("2 pears").partition(0)).await?;
-    /// # Ok(()) }
-    /// ```
     pub fn partition(self, partition: i32) -> Self {
         ProducerRecord { partition: Some(partition), ..self }
     }
 
     /// Milliseconds since 1970. The default is the time at which the record is queued.
-    ///
-    /// ```
-    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.send(klamm_client::ProducerRecord::new("orders").timestamp_ms(1_700_000_000_000)).await?;
-    /// # Ok(()) }
-    /// ```
     pub fn timestamp_ms(self, timestamp_ms: i64) -> Self {
         ProducerRecord { timestamp_ms: Some(timestamp_ms), ..self }
     }
@@ -244,12 +226,6 @@ impl<K, V> ConsumerRecord<K, V> {
     }
 
     /// The value of the last header with this key.
-    ///
-    /// ```
-    /// # async fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// let is_from_web = consumer.recv().await?.header("source") == Some(b"web");
-    /// # Ok(()) }
-    /// ```
     pub fn header(&self, key: &str) -> Option<&[u8]> {
         self.headers.iter().rfind(|header| header.key == key)?.value.as_deref()
     }
@@ -258,13 +234,6 @@ impl<K, V> ConsumerRecord<K, V> {
 impl ConsumerRecord<Bytes, Bytes> {
     /// Copies key and value. As [`Bytes`] they are slices of a response of up to `fetch.max.bytes`, all of which stays in
     /// memory as long as one of them does. Call this before you keep a few records for long. Other types are copies anyway.
-    ///
-    /// ```
-    /// # use klamm_client::{Bytes, KafkaConsumer};
-    /// # async fn example(consumer: &mut KafkaConsumer<Bytes, Bytes>) -> klamm_client::Result<()> {
-    /// let kept = consumer.recv().await?.detach();
-    /// # Ok(()) }
-    /// ```
     #[must_use]
     pub fn detach(self) -> Self {
         let copy = |bytes: Bytes| Bytes::copy_from_slice(&bytes);

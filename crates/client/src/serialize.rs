@@ -134,12 +134,6 @@ impl<'a> Origin<'a> {
     }
 
     /// The value of the last header with this name, unless it is null.
-    ///
-    /// ```
-    /// # fn example(origin: &klamm_client::Origin<'_>) {
-    /// let version = origin.header("version").unwrap_or(b"1");
-    /// # }
-    /// ```
     pub fn header(&self, name: &str) -> Option<&'a [u8]> {
         self.headers.iter().rfind(|(key, _)| key == name.as_bytes())?.1.as_deref()
     }

@@ -29,10 +29,6 @@ pub struct AclFilter {
 
 impl AclFilter {
     /// No conditions.
-    ///
-    /// ```
-    /// let filter = klamm_client::admin::AclFilter::all();
-    /// ```
     pub fn all() -> AclFilter {
         AclFilter {
             resource_type: None,

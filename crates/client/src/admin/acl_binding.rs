@@ -33,37 +33,21 @@ impl AclResource {
     }
 
     /// A topic.
-    ///
-    /// ```
-    /// let resource = klamm_client::admin::AclResource::topic("orders");
-    /// ```
     pub fn topic(name: impl Into<String>) -> AclResource {
         AclResource::new(AclResourceType::Topic, name)
     }
 
     /// A group.
-    ///
-    /// ```
-    /// let resource = klamm_client::admin::AclResource::group("billing");
-    /// ```
     pub fn group(id: impl Into<String>) -> AclResource {
         AclResource::new(AclResourceType::Group, id)
     }
 
     /// The cluster.
-    ///
-    /// ```
-    /// let resource = klamm_client::admin::AclResource::cluster();
-    /// ```
     pub fn cluster() -> AclResource {
         AclResource::new(AclResourceType::Cluster, CLUSTER_NAME)
     }
 
     /// All resources of the type whose names start with this one's.
-    ///
-    /// ```
-    /// let resources = klamm_client::admin::AclResource::topic("billing.").prefixed();
-    /// ```
     #[must_use]
     pub fn prefixed(self) -> AclResource {
         AclResource { is_prefixed: true, ..self }

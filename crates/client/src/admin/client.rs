@@ -59,23 +59,11 @@ impl Admin {
     }
 
     /// The current counters.
-    ///
-    /// ```
-    /// # fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{} requests", admin.statistics().traffic.requests);
-    /// # Ok(()) }
-    /// ```
     pub fn statistics(&self) -> Statistics {
         self.client.statistics()
     }
 
     /// A handle that reads the statistics elsewhere.
-    ///
-    /// ```
-    /// # fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// let monitor = admin.monitor();
-    /// # Ok(()) }
-    /// ```
     pub fn monitor(&self) -> Monitor {
         self.client.monitor()
     }

@@ -37,10 +37,6 @@ pub enum ConfigResource {
 
 impl ConfigResource {
     /// The topic with this name.
-    ///
-    /// ```
-    /// let orders = klamm_client::admin::ConfigResource::topic("orders");
-    /// ```
     pub fn topic(name: impl Into<String>) -> ConfigResource {
         ConfigResource::Topic(name.into())
     }
@@ -104,10 +100,6 @@ pub struct ConfigChanges {
 
 impl ConfigChanges {
     /// No changes.
-    ///
-    /// ```
-    /// let changes = klamm_client::admin::ConfigChanges::new();
-    /// ```
     pub fn new() -> ConfigChanges {
         ConfigChanges::default()
     }
@@ -149,10 +141,6 @@ impl ConfigChanges {
     }
 
     /// The cluster only checks whether it would make the changes.
-    ///
-    /// ```
-    /// let changes = klamm_client::admin::ConfigChanges::new().set("retention.ms", 60_000).validate_only();
-    /// ```
     pub fn validate_only(self) -> ConfigChanges {
         ConfigChanges { validate_only: true, ..self }
     }

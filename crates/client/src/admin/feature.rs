@@ -41,10 +41,6 @@ pub struct FeatureUpdates {
 
 impl FeatureUpdates {
     /// No updates.
-    ///
-    /// ```
-    /// let updates = klamm_client::admin::FeatureUpdates::new();
-    /// ```
     pub fn new() -> FeatureUpdates {
         FeatureUpdates::default()
     }
@@ -77,10 +73,6 @@ impl FeatureUpdates {
     }
 
     /// The cluster only checks whether it would make the updates.
-    ///
-    /// ```
-    /// let updates = klamm_client::admin::FeatureUpdates::new().upgrade("group.version", 1).validate_only();
-    /// ```
     pub fn validate_only(self) -> FeatureUpdates {
         FeatureUpdates { validate_only: true, ..self }
     }

@@ -44,12 +44,6 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`]; [`ErrorKind::Unsupported`] if its members are not consumers.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{} members", admin.describe_group("billing").await?.members.len());
-    /// # Ok(()) }
-    /// ```
     pub async fn describe_group(&self, group: &str) -> Result<GroupDescription> {
         let described = describe_groups(self.cluster(), &[group.to_owned()]).await.remove(group);
         match described.unwrap_or_else(|| Err(unanswered().into())) {
@@ -67,12 +61,6 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`]; `NON_EMPTY_GROUP` if it has members.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// admin.delete_group("billing").await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn delete_group(&self, group: &str) -> Result<()> {
         let results = groups::delete_groups(self.cluster(), &[group.to_owned()]).await;
         only(results).map_err(|fault| cannot(format_args!("delete group {group}"), fault))

@@ -29,10 +29,6 @@ pub struct NewTopic {
 
 impl NewTopic {
     /// A topic with the cluster's `num.partitions` and `default.replication.factor`.
-    ///
-    /// ```
-    /// let topic = klamm_client::admin::NewTopic::new("orders");
-    /// ```
     pub fn new(name: impl Into<String>) -> NewTopic {
         NewTopic {
             name: name.into(),
@@ -45,19 +41,11 @@ impl NewTopic {
     }
 
     /// Number of partitions.
-    ///
-    /// ```
-    /// let topic = klamm_client::admin::NewTopic::new("orders").partitions(6);
-    /// ```
     pub fn partitions(self, count: i32) -> NewTopic {
         NewTopic { partitions: Some(count), ..self }
     }
 
     /// Number of replicas of each partition.
-    ///
-    /// ```
-    /// let topic = klamm_client::admin::NewTopic::new("orders").replication_factor(3);
-    /// ```
     pub fn replication_factor(self, count: i16) -> NewTopic {
         NewTopic { replication_factor: Some(count), ..self }
     }
@@ -83,10 +71,6 @@ impl NewTopic {
     }
 
     /// The cluster only checks whether it would create the topic.
-    ///
-    /// ```
-    /// let topic = klamm_client::admin::NewTopic::new("orders").validate_only();
-    /// ```
     pub fn validate_only(self) -> NewTopic {
         NewTopic { validate_only: true, ..self }
     }
@@ -140,10 +124,6 @@ pub struct NewPartitions {
 
 impl NewPartitions {
     /// Number of partitions that the topic has afterwards.
-    ///
-    /// ```
-    /// let partitions = klamm_client::admin::NewPartitions::total(12);
-    /// ```
     pub fn total(count: i32) -> NewPartitions {
         NewPartitions { total: count, replicas: None, validate_only: false }
     }
@@ -158,10 +138,6 @@ impl NewPartitions {
     }
 
     /// The cluster only checks whether it would add the partitions.
-    ///
-    /// ```
-    /// let partitions = klamm_client::admin::NewPartitions::total(12).validate_only();
-    /// ```
     pub fn validate_only(self) -> NewPartitions {
         NewPartitions { validate_only: true, ..self }
     }

@@ -61,12 +61,6 @@ impl Admin {
     ///
     /// # Errors
     /// No node responds.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{} brokers", admin.describe_cluster().await?.nodes.len());
-    /// # Ok(()) }
-    /// ```
     pub async fn describe_cluster(&self) -> Result<ClusterDescription> {
         let described = nodes::describe_cluster(self.cluster(), false).await;
         let cluster = described.map_err(|fault| cannot("describe the cluster", fault))?;
@@ -103,12 +97,6 @@ impl Admin {
     ///
     /// # Errors
     /// `BROKER_ID_NOT_REGISTERED`
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// admin.unregister_broker(4).await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn unregister_broker(&self, id: i32) -> Result<()> {
         let result = nodes::unregister_broker(self.cluster(), id).await;
         result.map_err(|fault| cannot(format_args!("unregister broker {id}"), fault))
@@ -119,12 +107,6 @@ impl Admin {
     ///
     /// # Errors
     /// `CONTROLLER_ID_NOT_REGISTERED`; `INVALID_REQUEST` for the active controller, and from Klamm for any running voter.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// admin.unregister_controller(4).await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn unregister_controller(&self, id: i32) -> Result<()> {
         let result = nodes::unregister_controller(self.cluster(), id).await;
         result.map_err(|fault| cannot(format_args!("unregister controller {id}"), fault))

@@ -62,19 +62,11 @@ impl QuotaEntity {
     const NONE: QuotaEntity = QuotaEntity { user: None, client_id: None, ip: None };
 
     /// All clients of a user.
-    ///
-    /// ```
-    /// let entity = klamm_client::admin::QuotaEntity::user("alice");
-    /// ```
     pub fn user(name: impl Into<QuotaName>) -> QuotaEntity {
         QuotaEntity { user: Some(name.into()), ..QuotaEntity::NONE }
     }
 
     /// All clients with a `client.id`.
-    ///
-    /// ```
-    /// let entity = klamm_client::admin::QuotaEntity::client_id("importer");
-    /// ```
     pub fn client_id(name: impl Into<QuotaName>) -> QuotaEntity {
         QuotaEntity::NONE.and_client_id(name)
     }
@@ -89,10 +81,6 @@ impl QuotaEntity {
     }
 
     /// Only the user's clients with this `client.id`.
-    ///
-    /// ```
-    /// let entity = klamm_client::admin::QuotaEntity::user("alice").and_client_id("importer");
-    /// ```
     #[must_use]
     pub fn and_client_id(self, name: impl Into<QuotaName>) -> QuotaEntity {
         QuotaEntity { client_id: Some(name.into()), ..self }
@@ -134,10 +122,6 @@ pub struct QuotaChanges {
 
 impl QuotaChanges {
     /// No changes.
-    ///
-    /// ```
-    /// let changes = klamm_client::admin::QuotaChanges::new();
-    /// ```
     pub fn new() -> QuotaChanges {
         QuotaChanges::default()
     }
@@ -163,10 +147,6 @@ impl QuotaChanges {
     }
 
     /// The cluster only checks whether it would make the changes.
-    ///
-    /// ```
-    /// let changes = klamm_client::admin::QuotaChanges::new().set("request_percentage", 50).validate_only();
-    /// ```
     pub fn validate_only(self) -> QuotaChanges {
         QuotaChanges { validate_only: true, ..self }
     }

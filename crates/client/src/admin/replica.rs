@@ -100,12 +100,6 @@ impl Admin {
     ///
     /// # Errors
     /// The controller does not respond.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// let is_done = admin.list_reassignments().await?.is_empty();
-    /// # Ok(()) }
-    /// ```
     pub async fn list_reassignments(&self) -> Result<BTreeMap<TopicPartition, Reassignment>> {
         let listed = reassignments::list_reassignments(self.cluster()).await;
         let listed = listed.map_err(|fault| cannot("list reassignments", fault))?;

@@ -24,10 +24,6 @@ pub struct NewToken {
 
 impl NewToken {
     /// A token of this client's principal, with the cluster's `delegation.token.max.lifetime.ms`.
-    ///
-    /// ```
-    /// let token = klamm_client::admin::NewToken::new();
-    /// ```
     pub fn new() -> NewToken {
         NewToken::default()
     }
@@ -52,10 +48,6 @@ impl NewToken {
     }
 
     /// Maximum time for which the token can be renewed.
-    ///
-    /// ```
-    /// let token = klamm_client::admin::NewToken::new().max_lifetime(std::time::Duration::from_secs(3600));
-    /// ```
     pub fn max_lifetime(self, lifetime: Duration) -> NewToken {
         NewToken { max_lifetime: Some(lifetime), ..self }
     }

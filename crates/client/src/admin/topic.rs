@@ -142,12 +142,6 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`](crate::ErrorKind); `TOPIC_DELETION_DISABLED` unless the cluster has `delete.topic.enable`.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// admin.delete_topic("orders").await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn delete_topic(&self, topic: &str) -> Result<()> {
         let results = topics::delete_topics(self.cluster(), &[topic.to_owned()]).await;
         results.and_then(only).map_err(|fault| at_topic("delete", topic, fault))

@@ -65,29 +65,17 @@ pub struct TransactionFilter(transactions::TransactionFilter);
 
 impl TransactionFilter {
     /// No conditions.
-    ///
-    /// ```
-    /// let filter = klamm_client::admin::TransactionFilter::all();
-    /// ```
     pub fn all() -> TransactionFilter {
         TransactionFilter(transactions::TransactionFilter::default())
     }
 
     /// Selects the transactional ids with this producer id, or with a producer id of an earlier call.
-    ///
-    /// ```
-    /// let filter = klamm_client::admin::TransactionFilter::all().producer_id(17).producer_id(18);
-    /// ```
     pub fn producer_id(mut self, id: i64) -> TransactionFilter {
         self.0.producer_ids.push(id);
         self
     }
 
     /// Selects the transactional ids whose last transaction began more than this time ago. It needs Kafka 3.8.
-    ///
-    /// ```
-    /// let filter = klamm_client::admin::TransactionFilter::all().older_than(std::time::Duration::from_secs(900));
-    /// ```
     pub fn older_than(mut self, age: Duration) -> TransactionFilter {
         self.0.duration_ms = Some(age.as_millis().try_into().unwrap_or(i64::MAX));
         self
@@ -187,12 +175,6 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`](crate::ErrorKind)
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{:?}", admin.describe_transaction("billing-3").await?.state);
-    /// # Ok(()) }
-    /// ```
     pub async fn describe_transaction(&self, transactional_id: &str) -> Result<TransactionDescription> {
         let described = transactions::describe_transaction(self.cluster(), transactional_id).await;
         let described = described
@@ -212,12 +194,6 @@ impl Admin {
     ///
     /// # Errors
     /// `INVALID_TRANSACTION_TIMEOUT` if `request.timeout.ms` exceeds the broker's `transaction.max.timeout.ms`.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// admin.fence_producer("billing-3").await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn fence_producer(&self, transactional_id: &str) -> Result<()> {
         let result = transactions::terminate_transaction(self.cluster(), transactional_id).await;
         result.map_err(|fault| cannot(format_args!("fence the producer of {transactional_id}"), fault))

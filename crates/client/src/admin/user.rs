@@ -81,12 +81,6 @@ impl ScramPassword {
     }
 
     /// Number of iterations of the hash over the password, from 4096 to 16384.
-    ///
-    /// ```
-    /// use klamm_client::admin::{ScramMechanism, ScramPassword};
-    ///
-    /// let password = ScramPassword::new(ScramMechanism::Sha256, "secret").iterations(8192);
-    /// ```
     pub fn iterations(self, iterations: i32) -> ScramPassword {
         ScramPassword { iterations, ..self }
     }
@@ -157,12 +151,6 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] if there is none.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{:?}", admin.describe_scram_user("alice").await?);
-    /// # Ok(()) }
-    /// ```
     pub async fn describe_scram_user(&self, user: &str) -> Result<Vec<ScramCredential>> {
         let described = users::describe_users(self.cluster(), &[user.to_owned()]).await;
         let described = described.and_then(|users| only(users.into_iter().map(|user| ((), Ok(user)))));

@@ -113,12 +113,6 @@ impl Admin {
     ///
     /// # Errors
     /// The quorum has no leader.
-    ///
-    /// ```
-    /// # async fn example(admin: &klamm_client::Admin) -> klamm_client::Result<()> {
-    /// println!("{} voters", admin.describe_quorum().await?.voters.len());
-    /// # Ok(()) }
-    /// ```
     pub async fn describe_quorum(&self) -> Result<Quorum> {
         let described = quorum::describe_quorum(self.cluster()).await;
         let described = described.map_err(|fault| cannot("describe the quorum", fault))?;

@@ -57,12 +57,6 @@ impl<K: 'static, V: 'static> KafkaConsumer<K, V> {
     ///
     /// # Errors
     /// A setting is invalid, or the caller is outside a tokio runtime.
-    ///
-    /// ```
-    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
-    /// let consumer = klamm_client::KafkaConsumer::<String, Vec<u8>>::new(&config)?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(config: &Config) -> Result<Self>
     where
         Standard: Deserializer<K> + Deserializer<V>,
@@ -296,12 +290,6 @@ impl<K, V> KafkaConsumer<K, V> {
     ///
     /// # Cancel safety
     /// If the future is dropped, the consumer is still subscribed, and the function can be called again.
-    ///
-    /// ```
-    /// # async fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// consumer.unsubscribe().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn unsubscribe(&mut self) -> Result<()> {
         self.reader.unsubscribe().await
     }
@@ -313,34 +301,16 @@ impl<K, V> KafkaConsumer<K, V> {
     ///
     /// # Cancel safety
     /// Dropping the future is the same as dropping the consumer: the last commit may be missing.
-    ///
-    /// ```
-    /// # async fn example(consumer: klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// consumer.close().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn close(mut self) -> Result<()> {
         self.unsubscribe().await
     }
 
     /// The current counters and positions.
-    ///
-    /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// println!("{:?}", consumer.statistics().consumed);
-    /// # Ok(()) }
-    /// ```
     pub fn statistics(&self) -> Statistics {
         Statistics { consumed: self.reader.consumed(), ..self.reader.client.statistics() }
     }
 
     /// A handle that reads the statistics while the consumer is in use.
-    ///
-    /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// let monitor = consumer.monitor();
-    /// # Ok(()) }
-    /// ```
     pub fn monitor(&self) -> Monitor {
         self.reader.client.monitor()
     }

@@ -21,12 +21,6 @@ pub struct Member<'a>(pub(super) &'a mut GroupConsumer);
 
 impl Member<'_> {
     /// The partitions of the consumer, including those that are being revoked.
-    ///
-    /// ```
-    /// # fn example(member: &mut klamm_client::Member<'_>) -> klamm_client::Result<()> {
-    /// println!("{:?}", member.assignment());
-    /// # Ok(()) }
-    /// ```
     pub fn assignment(&self) -> Vec<TopicPartition> {
         self.0.owned().iter().cloned().collect()
     }
@@ -67,23 +61,11 @@ impl Member<'_> {
     ///
     /// # Errors
     /// The partition is not assigned.
-    ///
-    /// ```
-    /// # fn example(member: &mut klamm_client::Member<'_>) -> klamm_client::Result<()> {
-    /// member.pause(&klamm_client::TopicPartition::new("orders", 0))?;
-    /// # Ok(()) }
-    /// ```
     pub fn pause(&mut self, partition: &TopicPartition) -> Result<()> {
         self.check_is_assigned("pause", partition).map(|()| self.0.set_paused(partition, true))
     }
 
     /// See [`KafkaConsumer::resume`](crate::KafkaConsumer::resume).
-    ///
-    /// ```
-    /// # fn example(member: &mut klamm_client::Member<'_>) -> klamm_client::Result<()> {
-    /// member.resume(&klamm_client::TopicPartition::new("orders", 0));
-    /// # Ok(()) }
-    /// ```
     pub fn resume(&mut self, partition: &TopicPartition) {
         self.0.set_paused(partition, false);
     }
@@ -106,12 +88,6 @@ impl Member<'_> {
     ///
     /// # Cancel safety
     /// If the future is dropped, the offsets may be committed or not.
-    ///
-    /// ```
-    /// # async fn example(member: &mut klamm_client::Member<'_>) -> klamm_client::Result<()> {
-    /// member.commit().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn commit(&mut self) -> Result<()> {
         self.commit_all(self.0.uncommitted()).await
     }

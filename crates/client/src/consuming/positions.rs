@@ -15,12 +15,6 @@ impl<K, V> KafkaConsumer<K, V> {
     }
 
     /// The partitions that the consumer reads, sorted. A subscribed consumer has none before its first polls.
-    ///
-    /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// println!("reading {:?}", consumer.assignment());
-    /// # Ok(()) }
-    /// ```
     pub fn assignment(&self) -> Vec<TopicPartition> {
         self.reader.engine.owned().iter().cloned().collect()
     }
@@ -68,12 +62,6 @@ impl<K, V> KafkaConsumer<K, V> {
 
     /// Continues at the committed offsets in all partitions, for example after an aborted transaction. Partitions without one
     /// return to where this consumer began to read them, or with `auto.offset.reset=earliest` to their start.
-    ///
-    /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// consumer.seek_to_committed();
-    /// # Ok(()) }
-    /// ```
     pub fn seek_to_committed(&mut self) {
         let _runtime = self.reader.client.runtime.enter();
         self.reader.engine.seek_to_committed();
@@ -109,12 +97,6 @@ impl<K, V> KafkaConsumer<K, V> {
     }
 
     /// The paused partitions, sorted.
-    ///
-    /// ```
-    /// # fn example(consumer: &mut klamm_client::KafkaConsumer<String, String>) -> klamm_client::Result<()> {
-    /// let is_idle = consumer.paused() == consumer.assignment();
-    /// # Ok(()) }
-    /// ```
     pub fn paused(&self) -> Vec<TopicPartition> {
         self.reader.engine.consumer().paused().iter().cloned().collect()
     }

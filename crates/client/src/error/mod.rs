@@ -88,12 +88,6 @@ enum Remedy {
 
 impl Error {
     /// The cause.
-    ///
-    /// ```
-    /// # fn example(error: klamm_client::Error) -> klamm_client::Result<()> {
-    /// let is_denied = error.kind() == klamm_client::ErrorKind::Authorization;
-    /// # Ok(()) }
-    /// ```
     pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
@@ -141,34 +135,16 @@ impl Error {
     }
 
     /// The error code of the Kafka protocol, if there is one.
-    ///
-    /// ```
-    /// # fn example(error: klamm_client::Error) -> klamm_client::Result<()> {
-    /// let is_policy_violation = error.code() == Some(44);
-    /// # Ok(()) }
-    /// ```
     pub fn code(&self) -> Option<i16> {
         self.0.code.map(ErrorCode::code)
     }
 
     /// Kafka's name of [`Error::code`].
-    ///
-    /// ```
-    /// # fn example(error: klamm_client::Error) -> klamm_client::Result<()> {
-    /// let is_policy_violation = error.code_name() == Some("POLICY_VIOLATION");
-    /// # Ok(()) }
-    /// ```
     pub fn code_name(&self) -> Option<&'static str> {
         self.0.code.map(ErrorCode::name)
     }
 
     /// The topic that the error is about.
-    ///
-    /// ```
-    /// # fn example(error: klamm_client::Error) -> klamm_client::Result<()> {
-    /// eprintln!("topic: {}", error.topic().unwrap_or("none"));
-    /// # Ok(()) }
-    /// ```
     pub fn topic(&self) -> Option<&str> {
         self.0.topic.as_deref()
     }

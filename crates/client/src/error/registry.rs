@@ -14,12 +14,6 @@ use super::{BoxError, Error, ErrorKind, OfRegistry, Result};
 
 impl Error {
     /// The `error_code` of the Schema Registry's response, if there is one.
-    ///
-    /// ```
-    /// # fn example(error: klamm_client::Error) -> klamm_client::Result<()> {
-    /// let is_unknown_subject = error.registry_code() == Some(40401);
-    /// # Ok(()) }
-    /// ```
     pub fn registry_code(&self) -> Option<i32> {
         self.0.registry.as_ref()?.code
     }

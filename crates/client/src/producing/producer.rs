@@ -62,12 +62,6 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
     ///
     /// # Errors
     /// A setting is invalid, or the caller is outside a tokio runtime.
-    ///
-    /// ```
-    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
-    /// let producer = klamm_client::KafkaProducer::<str, [u8]>::new(&config)?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(config: &Config) -> Result<Self>
     where
         Standard: Serializer<K> + Serializer<V>,
@@ -172,12 +166,6 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
     ///
     /// # Cancel safety
     /// If the future is dropped, the records are still sent, and the next flush returns the error.
-    ///
-    /// ```
-    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.flush().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn flush(&self) -> Result<()> {
         self.engine.producer().flush().await;
         self.engine.check_records()
@@ -190,35 +178,17 @@ impl<K: ?Sized + 'static, V: ?Sized + 'static> KafkaProducer<K, V> {
     ///
     /// # Cancel safety
     /// Dropping the future is the same as dropping the producer.
-    ///
-    /// ```
-    /// # async fn example(producer: klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.close().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn close(self) -> Result<()> {
         self.engine.producer().finish(self.engine.close_timeout).await;
         self.engine.check_records()
     }
 
     /// The current counters.
-    ///
-    /// ```
-    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// println!("{} bytes wait to be sent", producer.statistics().buffered_bytes);
-    /// # Ok(()) }
-    /// ```
     pub fn statistics(&self) -> Statistics {
         self.engine.client.statistics()
     }
 
     /// A handle that reads the statistics elsewhere.
-    ///
-    /// ```
-    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// let monitor = producer.monitor();
-    /// # Ok(()) }
-    /// ```
     pub fn monitor(&self) -> Monitor {
         self.engine.client.monitor()
     }

@@ -21,12 +21,6 @@ impl<K: ?Sized, V: ?Sized> KafkaProducer<K, V> {
     ///
     /// # Cancel safety
     /// If the future is dropped, call the function again.
-    ///
-    /// ```
-    /// # async fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.init_transactions().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn init_transactions(&mut self) -> Result<()> {
         let result = self.engine.producer_mut().init_transactions().await;
         result.map_err(|fault| Error::of_transaction(fault).before_transaction())
@@ -36,12 +30,6 @@ impl<K: ?Sized, V: ?Sized> KafkaProducer<K, V> {
     ///
     /// # Errors
     /// The last transaction has not ended, or the producer has failed.
-    ///
-    /// ```
-    /// # fn example(producer: &mut klamm_client::KafkaProducer<str, str>) -> klamm_client::Result<()> {
-    /// producer.begin_transaction()?;
-    /// # Ok(()) }
-    /// ```
     pub fn begin_transaction(&mut self) -> Result<()> {
         self.engine.producer_mut().begin_transaction().map_err(Error::of_transaction)
     }

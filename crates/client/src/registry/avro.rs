@@ -84,12 +84,6 @@ impl AvroDeserializer {
     ///
     /// # Errors
     /// A setting is invalid.
-    ///
-    /// ```
-    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
-    /// let deserializer = klamm_client::registry::AvroDeserializer::new(&config)?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(config: &Config) -> Result<AvroDeserializer> {
         SharedReader::new(config, Format::Avro, None).map(AvroDeserializer)
     }

@@ -92,12 +92,6 @@ impl SchemaRegistry {
     ///
     /// # Errors
     /// There is none.
-    ///
-    /// ```
-    /// # async fn example(registry: klamm_client::registry::SchemaRegistry) -> klamm_client::Result<()> {
-    /// println!("{}", registry.schema(17).await?.text());
-    /// # Ok(()) }
-    /// ```
     pub async fn schema(&self, id: i32) -> Result<Schema> {
         self.0.schema(id).await.map(Schema).map_err(failed)
     }
@@ -120,12 +114,6 @@ impl SchemaRegistry {
     ///
     /// # Errors
     /// The subject does not exist.
-    ///
-    /// ```
-    /// # async fn example(registry: klamm_client::registry::SchemaRegistry) -> klamm_client::Result<()> {
-    /// let id = registry.latest("orders-value").await?.id;
-    /// # Ok(()) }
-    /// ```
     pub async fn latest(&self, subject: &str) -> Result<RegisteredSchema> {
         self.0.version(subject, None).await.map(RegisteredSchema::of).map_err(failed)
     }
@@ -134,12 +122,6 @@ impl SchemaRegistry {
     ///
     /// # Errors
     /// The subject does not exist.
-    ///
-    /// ```
-    /// # async fn example(registry: klamm_client::registry::SchemaRegistry) -> klamm_client::Result<()> {
-    /// let count = registry.versions("orders-value").await?.len();
-    /// # Ok(()) }
-    /// ```
     pub async fn versions(&self, subject: &str) -> Result<Vec<i32>> {
         self.0.versions(subject).await.map_err(failed)
     }
@@ -148,12 +130,6 @@ impl SchemaRegistry {
     ///
     /// # Errors
     /// The registry cannot be reached, or refuses the credentials.
-    ///
-    /// ```
-    /// # async fn example(registry: klamm_client::registry::SchemaRegistry) -> klamm_client::Result<()> {
-    /// println!("{}", registry.subjects().await?.join(", "));
-    /// # Ok(()) }
-    /// ```
     pub async fn subjects(&self) -> Result<Vec<String>> {
         self.0.subjects().await.map_err(failed)
     }

@@ -75,12 +75,6 @@ impl JsonSchemaDeserializer {
     ///
     /// # Errors
     /// A setting is invalid.
-    ///
-    /// ```
-    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
-    /// let deserializer = klamm_client::registry::JsonSchemaDeserializer::new(&config)?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(config: &Config) -> Result<JsonSchemaDeserializer> {
         SharedReader::new(config, Format::Json, None).map(JsonSchemaDeserializer)
     }

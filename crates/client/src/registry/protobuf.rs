@@ -81,12 +81,6 @@ impl ProtobufDeserializer {
     ///
     /// # Errors
     /// A setting is invalid.
-    ///
-    /// ```
-    /// # fn example(config: klamm_client::Config) -> klamm_client::Result<()> {
-    /// let deserializer = klamm_client::registry::ProtobufDeserializer::new(&config)?;
-    /// # Ok(()) }
-    /// ```
     pub fn new(config: &Config) -> Result<ProtobufDeserializer> {
         Ok(ProtobufDeserializer { reader: SharedReader::new(config, Format::Protobuf, None)?, message: None })
     }

@@ -112,12 +112,6 @@ impl Schema {
     }
 
     /// The language.
-    ///
-    /// ```
-    /// # fn example(schema: klamm_client::registry::Schema) {
-    /// let is_avro = schema.format() == klamm_client::registry::SchemaFormat::Avro;
-    /// # }
-    /// ```
     pub fn format(&self) -> SchemaFormat {
         match self.0.format {
             Format::Avro => SchemaFormat::Avro,

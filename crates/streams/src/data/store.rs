@@ -33,11 +33,6 @@ pub struct Store<K, V> {
 
 impl<K, V> Store<K, V> {
     /// A store on disk, with a changelog.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// const COUNTS: Store<String, i64> = Store::new("counts");
-    /// ```
     pub const fn new(name: &'static str) -> Store<K, V> {
         Store::with_name(Cow::Borrowed(name))
     }
@@ -75,11 +70,6 @@ impl<K, V> Store<K, V> {
     }
 
     /// Keeps the state in memory. It is restored from the whole changelog at each start.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// const RATES: Store<String, f64> = Store::new("rates").in_memory();
-    /// ```
     pub const fn in_memory(mut self) -> Store<K, V> {
         self.in_memory = true;
         self
@@ -87,12 +77,6 @@ impl<K, V> Store<K, V> {
 
     /// Keeps windows or sessions for queries after they have closed. The time counts from the start of a window, or the end of
     /// a session, and must be at least its size or gap plus its grace.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # use std::time::Duration;
-    /// const PER_MINUTE: Store<Windowed<String>, i64> = Store::new("per-minute").retention(Duration::from_hours(1));
-    /// ```
     pub const fn retention(mut self, retention: Duration) -> Store<K, V> {
         self.retention = Some(retention);
         self
@@ -104,12 +88,6 @@ impl<K, V> Store<K, V> {
     /// The deletion is written to the changelog, and a table forwards it with the time of the expiry. Only the
     /// records that fill the store move its time. The [guide](crate::guide::operators#stores-with-expiry) says
     /// what holds for records out of order.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # use std::time::Duration;
-    /// const FAILED_LOGINS: Store<String, i64> = Store::new("failed").expire_after(Duration::from_hours(1));
-    /// ```
     pub const fn expire_after(mut self, lifetime: Duration) -> Store<K, V> {
         self.expiry = Some(lifetime);
         self
@@ -121,12 +99,6 @@ impl<K, V> Store<K, V> {
     /// A key then has the value with the latest time, in whichever order the records arrive, and a stream joins
     /// the value that was valid at the time of its record. Changes that are older than the history are dropped
     /// and counted as late. The store has no cache, so a table forwards each change.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # use std::time::Duration;
-    /// const RATES: Store<String, f64> = Store::new("rates").versioned(Duration::from_hours(24));
-    /// ```
     pub const fn versioned(mut self, history: Duration) -> Store<K, V> {
         self.history = Some(history);
         self
@@ -139,15 +111,6 @@ impl<K, V> Store<K, V> {
 
     /// For [`Builder::table`](crate::Builder::table): writes no changelog, and restores the table from its input topic, which
     /// should be compacted. Java does this with `topology.optimization=all`.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # const PRICES: Topic<String, i64> = Topic::new("prices");
-    /// # let app = Builder::new();
-    /// app.table(Store::new("prices").restored_from_source(), &PRICES);
-    /// # app.build()?;
-    /// # Ok::<(), BoxError>(())
-    /// ```
     pub const fn restored_from_source(mut self) -> Store<K, V> {
         self.without_changelog = true;
         self

@@ -30,11 +30,6 @@ pub struct Topic<K, V> {
 
 impl<K: Data, V: Data> Topic<K, V> {
     /// A topic with the formats of its types.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// const PRICES: Topic<String, i64> = Topic::new("prices");
-    /// ```
     pub const fn new(name: &'static str) -> Topic<K, V> {
         Topic { name: Cow::Borrowed(name), keys: None, values: None, time: None }
     }

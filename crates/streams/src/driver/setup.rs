@@ -17,15 +17,6 @@ impl TestDriver {
 
     /// The number of partitions of all inputs and outputs. Those of internal topics are derived as in a
     /// cluster.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
-    /// # let app = Builder::new();
-    /// # app.stream(&CLICKS).count("counts");
-    /// let driver = TestDriver::new(app.build()?).partitions(3);
-    /// # Ok::<(), BoxError>(())
-    /// ```
     #[must_use]
     pub fn partitions(self, partitions: u16) -> TestDriver {
         assert!(partitions > 0, "topics need at least 1 partition");
@@ -193,15 +184,6 @@ impl TestDriver {
     }
 
     /// Lets the latest record of each task move its time, as in Java and with `stream.time=latest_record`.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
-    /// # let app = Builder::new();
-    /// # app.stream(&CLICKS).count("counts");
-    /// let driver = TestDriver::new(app.build()?).time_of_latest_record();
-    /// # Ok::<(), BoxError>(())
-    /// ```
     #[must_use]
     pub fn time_of_latest_record(self) -> TestDriver {
         self.configure(|setup| setup.options.follows_slowest = false)
@@ -209,30 +191,12 @@ impl TestDriver {
 
     /// An input partition holds back time until it has had no records for this long on the driver's clock, as with
     /// `partition.idle.ms`. By default it is idle as soon as its records are committed.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
-    /// # let app = Builder::new();
-    /// # app.stream(&CLICKS).count("counts");
-    /// let driver = TestDriver::new(app.build()?).partition_idle(std::time::Duration::from_secs(5));
-    /// # Ok::<(), BoxError>(())
-    /// ```
     #[must_use]
     pub fn partition_idle(self, after: Duration) -> TestDriver {
         self.configure(|setup| setup.options.partition_idle_ms = millis(after))
     }
 
     /// The time at which the clock begins, in ms since 1970.
-    ///
-    /// ```
-    /// # use klamm_streams::*;
-    /// # const CLICKS: Topic<String, ()> = Topic::new("clicks");
-    /// # let app = Builder::new();
-    /// # app.stream(&CLICKS).count("counts");
-    /// let driver = TestDriver::new(app.build()?).clock_at(1_700_000_000_000);
-    /// # Ok::<(), BoxError>(())
-    /// ```
     #[must_use]
     pub fn clock_at(self, time_ms: i64) -> TestDriver {
         self.configure(|setup| setup.now_ms = time_ms)

@@ -96,12 +96,6 @@ impl Topology {
     ///
     /// If only some partitions are silent for this time, the operators that read them directly follow the other partitions.
     /// See [the guide](crate::guide::time).
-    ///
-    /// ```
-    /// # fn example(topology: klamm_streams::Topology) -> klamm_streams::Topology {
-    /// topology.close_when_idle(std::time::Duration::from_secs(30))
-    /// # }
-    /// ```
     #[must_use]
     pub fn close_when_idle(self, after: Duration) -> Topology {
         Topology { idle_after: Some(after), ..self }

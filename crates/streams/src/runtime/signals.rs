@@ -13,12 +13,6 @@ impl Streams {
     ///
     /// # Errors
     /// As [`Streams::close`] and [`Streams::terminated`].
-    ///
-    /// ```
-    /// # async fn example(topology: klamm_streams::Topology, config: klamm_streams::Config) -> klamm_streams::Result<()> {
-    /// klamm_streams::Streams::start(topology, &config).await?.run().await?;
-    /// # Ok(()) }
-    /// ```
     pub async fn run(self) -> Result<()> {
         let terminated = self.terminated().await;
         self.close().await?;

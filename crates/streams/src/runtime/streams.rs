@@ -173,12 +173,6 @@ impl Streams {
     }
 
     /// What the instance is doing.
-    ///
-    /// ```
-    /// # fn example(streams: &klamm_streams::Streams) {
-    /// let is_running = streams.phase() == klamm_streams::Phase::Running;
-    /// # }
-    /// ```
     pub fn phase(&self) -> Phase {
         self.process.status.borrow().phase()
     }
@@ -197,12 +191,6 @@ impl Streams {
     }
 
     /// A handle for metrics and health checks, which stays usable during [`Streams::run`].
-    ///
-    /// ```
-    /// # fn example(streams: &klamm_streams::Streams) {
-    /// print!("{}", streams.monitor().metrics());
-    /// # }
-    /// ```
     pub fn monitor(&self) -> Monitor {
         self.monitor.clone()
     }

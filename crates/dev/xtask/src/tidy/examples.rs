@@ -1,10 +1,12 @@
-//! Every public type and function of the libraries has an example, which `cargo test --doc` compiles.
+//! Every public type of the libraries has an example, which `cargo test --doc` compiles.
+//!
+//! A method has one only if it shows more than the signature does, which a check cannot decide.
 
 use crate::Findings;
 use crate::modules::Module;
 use crate::repo::Crate;
-use crate::source::{Scope, Source, attributes, implemented_type, line};
-use syn::{Attribute, Ident, ImplItem, Item, Visibility};
+use crate::source::{Scope, Source, attributes, line};
+use syn::{Attribute, Item, Visibility};
 
 /// For each library: its crate, and the files in `src` whose `pub use` items export its items.
 const LIBRARIES: [(&str, &[&str]); 2] =
@@ -24,37 +26,27 @@ pub fn check(package: &Crate, modules: &[Module]) -> Findings {
     }
     for module in modules.iter().filter(|module| !module.test) {
         for line in without_example(&module.source, &exported) {
-            findings.push(format!("{}:{line}: a public item needs an example", module.file.display()));
+            findings.push(format!("{}:{line}: a public type needs an example", module.file.display()));
         }
     }
     findings
 }
 
-/// The lines of exported types and of their methods that have no example and are not hidden.
+/// The lines of exported types that have no example and are not hidden.
 fn without_example(source: &Source, exported: &[String]) -> Vec<usize> {
-    let is_exported = |name: &Ident| exported.iter().any(|exported| name == exported);
-    let mut candidates = Vec::new();
+    let mut lines = Vec::new();
     for item in source.tree.items.iter().filter(|item| !is_excused(attributes::of_item(item))) {
-        match item {
-            Item::Struct(syn::ItemStruct { vis, ident, .. })
-            | Item::Enum(syn::ItemEnum { vis, ident, .. })
-            | Item::Trait(syn::ItemTrait { vis, ident, .. })
-            | Item::Type(syn::ItemType { vis, ident, .. })
-                if is_exported(ident) =>
-            {
-                candidates.push((vis, ident));
-            }
-            Item::Impl(block) if implemented_type(block).is_some_and(is_exported) => {
-                for member in &block.items {
-                    let ImplItem::Fn(syn::ImplItemFn { attrs, vis, sig, .. }) = member else { continue };
-                    candidates.extend((!is_excused(attrs)).then_some((vis, &sig.ident)));
-                }
-            }
-            _ => {}
+        if let Item::Struct(syn::ItemStruct { vis, ident, .. })
+        | Item::Enum(syn::ItemEnum { vis, ident, .. })
+        | Item::Trait(syn::ItemTrait { vis, ident, .. })
+        | Item::Type(syn::ItemType { vis, ident, .. }) = item
+            && matches!(vis, Visibility::Public(_))
+            && exported.iter().any(|name| ident == name)
+        {
+            lines.push(line(ident.span()));
         }
     }
-    candidates.retain(|(visibility, _)| matches!(visibility, Visibility::Public(_)));
-    candidates.iter().map(|(_, name)| line(name.span())).collect()
+    lines
 }
 
 /// Whether an item has an example or is hidden.
@@ -68,17 +60,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exported_types_and_their_methods_need_examples() {
-        let source = "pub struct A;\npub struct Inner;\nimpl<T: Clone> A<T> {\n    pub fn bare() {}\n    /// ```\n    \
-                      /// ```\n    #[must_use]\n    pub fn shown() {}\n    pub const fn next() {}\n}\n\
-                      impl Inner {\n    pub fn inner() {}\n}";
-        assert_eq!(without_example(&Source::parse(source).unwrap(), &["A".to_owned()]), [1, 4, 9]);
-    }
-
-    #[test]
-    fn hidden_methods_need_none() {
-        let source = "#[doc(hidden)]\nimpl A {\n    pub fn a() {}\n}\nimpl A {\n    #[doc(hidden)]\n    pub fn b() {}\n    \
-                      pub fn c() {}\n}";
-        assert_eq!(without_example(&Source::parse(source).unwrap(), &["A".to_owned()]), [8]);
+    fn exported_types_need_examples_unless_they_are_hidden() {
+        let source = "pub struct Bare;\npub struct Inner;\n/// ```\n/// ```\npub enum Shown {}\n#[doc(hidden)]\n\
+                      pub struct Hidden;\npub trait Last {}\nimpl Shown {\n    pub fn method() {}\n}";
+        let exported = ["Bare", "Shown", "Hidden", "Last"].map(str::to_owned);
+        assert_eq!(without_example(&Source::parse(source).unwrap(), &exported), [1, 8]);
     }
 }

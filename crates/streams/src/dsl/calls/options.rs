@@ -22,12 +22,6 @@ pub struct Calls {
 impl Calls {
     /// At most this number of calls run at the same time, in all tasks of an instance together. A call that
     /// pauses before a retry counts too. For 1,000 calls a second that take 50 ms, it must be more than 50.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Calls;
-    /// let calls = Calls::at_once(100);
-    /// ```
     pub const fn at_once(concurrency: usize) -> Calls {
         Calls {
             concurrency,
@@ -39,12 +33,6 @@ impl Calls {
     }
 
     /// An attempt that takes longer is dropped, and counts as failed. The default is 30 s.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Calls;
-    /// let calls = Calls::at_once(100).timeout(Duration::from_secs(2));
-    /// ```
     pub const fn timeout(self, timeout: Duration) -> Calls {
         Calls { timeout, ..self }
     }

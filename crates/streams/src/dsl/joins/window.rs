@@ -63,34 +63,16 @@ impl<T> PerSide<T> {
 
 impl JoinWindow {
     /// The right record is at most this much earlier or later than the left one.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::JoinWindow;
-    /// let nearby = JoinWindow::within(Duration::from_secs(5));
-    /// ```
     pub const fn within(difference: Duration) -> JoinWindow {
         JoinWindow::between(difference, difference)
     }
 
     /// The right record has the time of the left one, or is at most this much later.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::JoinWindow;
-    /// let paid_in_time = JoinWindow::after(Duration::from_mins(15));
-    /// ```
     pub const fn after(difference: Duration) -> JoinWindow {
         JoinWindow::between(Duration::ZERO, difference)
     }
 
     /// The right record has the time of the left one, or is at most this much earlier.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::JoinWindow;
-    /// let advertised = JoinWindow::before(Duration::from_hours(1));
-    /// ```
     pub const fn before(difference: Duration) -> JoinWindow {
         JoinWindow::between(difference, Duration::ZERO)
     }
@@ -107,23 +89,11 @@ impl JoinWindow {
     }
 
     /// Waits this much longer for records that are out of order. The default is 0.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::JoinWindow;
-    /// let window = JoinWindow::within(Duration::from_secs(5)).grace(Duration::from_mins(1));
-    /// ```
     pub const fn grace(self, grace: Duration) -> JoinWindow {
         JoinWindow { grace, ..self }
     }
 
     /// Keeps the join's stores in memory. They are restored from their changelogs at each start.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::JoinWindow;
-    /// let window = JoinWindow::within(Duration::from_secs(5)).in_memory();
-    /// ```
     pub const fn in_memory(self) -> JoinWindow {
         JoinWindow { in_memory: true, ..self }
     }

@@ -41,11 +41,6 @@ impl Days {
     }
 
     /// Keeps a day open for this time after its end, for records that arrive out of order. The default is 0.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// let days = klamm_streams::Days::in_zone("Asia/Tokyo").grace(Duration::from_hours(1));
-    /// ```
     #[must_use]
     pub fn grace(self, grace: Duration) -> Days {
         Days { grace_ms: millis(grace), ..self }

@@ -33,12 +33,6 @@ pub struct Windows {
 
 impl Windows {
     /// Each window starts where the one before it ends.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Windows;
-    /// let minutes = Windows::tumbling(Duration::from_mins(1));
-    /// ```
     pub const fn tumbling(size: Duration) -> Windows {
         Windows::hopping(size, size)
     }
@@ -61,12 +55,6 @@ impl Windows {
     /// These windows contain both their start and their end, which is `difference` later. Records with a null
     /// value are dropped and counted. A record updates up to two windows for each record of its key nearby, so
     /// hopping windows are cheaper for keys with many records.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Windows;
-    /// let any_five_minutes = Windows::sliding(Duration::from_mins(5));
-    /// ```
     pub const fn sliding(difference: Duration) -> Windows {
         Windows {
             size_ms: millis(difference).saturating_add(1),
@@ -77,12 +65,6 @@ impl Windows {
     }
 
     /// Keeps a window open for this time after its end, for records that arrive out of order. The default is 0.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Windows;
-    /// let minutes = Windows::tumbling(Duration::from_mins(1)).grace(Duration::from_secs(5));
-    /// ```
     #[must_use]
     pub const fn grace(self, grace: Duration) -> Windows {
         Windows { grace_ms: millis(grace), ..self }
@@ -163,23 +145,11 @@ pub struct Sessions {
 
 impl Sessions {
     /// Sessions that end after this time without a record.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Sessions;
-    /// let visits = Sessions::gap(Duration::from_mins(30));
-    /// ```
     pub const fn gap(gap: Duration) -> Sessions {
         Sessions { gap_ms: millis(gap), grace_ms: 0 }
     }
 
     /// Keeps a session open for this time after its gap, for records that arrive out of order. The default is 0.
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use klamm_streams::Sessions;
-    /// let visits = Sessions::gap(Duration::from_mins(30)).grace(Duration::from_mins(1));
-    /// ```
     #[must_use]
     pub const fn grace(self, grace: Duration) -> Sessions {
         Sessions { grace_ms: millis(grace), ..self }

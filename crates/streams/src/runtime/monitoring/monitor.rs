@@ -46,12 +46,6 @@ impl Monitor {
     }
 
     /// As [`Streams::phase`](crate::Streams::phase).
-    ///
-    /// ```
-    /// # fn example(monitor: &klamm_streams::Monitor) {
-    /// let is_alive = monitor.phase() != klamm_streams::Phase::Stopped;
-    /// # }
-    /// ```
     pub fn phase(&self) -> Phase {
         self.status.borrow().phase()
     }
@@ -72,12 +66,6 @@ impl Monitor {
     /// The answer to a readiness probe: whether the instance runs, or waits for other instances. A new version
     /// may wait for the old one to stop, and a rolling update stops that only when the new one is ready. An
     /// instance whose topics do not fit is not ready.
-    ///
-    /// ```
-    /// # fn example(monitor: &klamm_streams::Monitor) {
-    /// let status = if monitor.is_ready() { 200 } else { 503 };
-    /// # }
-    /// ```
     pub fn is_ready(&self) -> bool {
         let status = self.status.borrow();
         match status.phase() {
