@@ -1,5 +1,7 @@
 //! The settings of one log that this crate uses (Kafka: `LogConfig`), already validated.
 
+use klamm_base::calendar::DAY_MS;
+
 /// Names in the comments are Kafka's topic settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogConfig {
@@ -59,7 +61,6 @@ impl LogConfig {
 impl Default for LogConfig {
     /// Kafka 4.4's defaults.
     fn default() -> Self {
-        const DAY_MS: i64 = 86_400_000;
         LogConfig {
             segment_bytes: 1 << 30,
             segment_ms: 7 * DAY_MS,

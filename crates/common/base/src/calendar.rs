@@ -2,6 +2,11 @@
 //!
 //! The calculations let years begin in March, so that the leap day comes last. The crate `klamm-time` has time zones.
 
+/// Number of seconds in a day. As in Unix time, there are no leap seconds.
+pub const DAY_SECONDS: i64 = 86_400;
+/// Number of milliseconds in a day.
+pub const DAY_MS: i64 = DAY_SECONDS * 1000;
+
 /// Number of days in 400 years.
 const CYCLE_DAYS: i64 = 146_097;
 /// Number of days from 0000-03-01 to 1970-01-01.

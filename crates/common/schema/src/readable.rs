@@ -1,7 +1,7 @@
 //! Logical types as people read them: decimals as numbers, and times as in ISO 8601. Avro names them in `logicalType`;
 //! Kafka Connect and Debezium have names of their own, also in the schemas that Connect's JSON converter sends along.
 
-use klamm_base::calendar::{date_of_days, days_of_date};
+use klamm_base::calendar::{DAY_SECONDS, date_of_days, days_of_date};
 
 use base64::Engine;
 
@@ -15,7 +15,6 @@ pub(crate) const SCALE_MAX: u64 = 100_000;
 const SHOWN_MAX: usize = 128;
 /// Debezium's record with the fields `scale` and `value`.
 pub(crate) const VARIABLE_DECIMAL: &str = "io.debezium.data.VariableScaleDecimal";
-const DAY_S: i64 = 86_400;
 
 /// The date or time that a number of this type means. `None` for other types, and beyond the years 0 to 9999.
 pub(crate) fn time_text(type_name: &str, number: i64) -> Option<String> {
@@ -48,13 +47,13 @@ fn time_of_day(number: i64, digits: usize) -> Option<String> {
     let unit = 10_i64.pow(digits as u32);
     let seconds = number / unit;
     let fraction = number % unit;
-    (number >= 0 && seconds < DAY_S).then(|| {
+    (number >= 0 && seconds < DAY_SECONDS).then(|| {
         format!("{:02}:{:02}:{:02}.{fraction:0digits$}", seconds / 3600, seconds / 60 % 60, seconds % 60)
     })
 }
 
 fn timestamp(number: i64, digits: usize, zone: &str) -> Option<String> {
-    let day = DAY_S * 10_i64.pow(digits as u32);
+    let day = DAY_SECONDS * 10_i64.pow(digits as u32);
     Some(format!("{}T{}{zone}", date(number.div_euclid(day))?, time_of_day(number.rem_euclid(day), digits)?))
 }
 

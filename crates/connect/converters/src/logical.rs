@@ -1,8 +1,7 @@
 //! Values and their schemas: how decimals and times are stored, and messages for values that do not fit.
 
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Decimal, Failure, Field, Logical, Schema, SchemaBuilder, Type, Value};
-
-pub(crate) const DAY_MS: i64 = 86_400_000;
 
 /// Returns the bytes or the integer that represent a value of a logical type (Kafka: `fromLogical`).
 ///

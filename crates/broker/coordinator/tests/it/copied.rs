@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use klamm_base::calendar::DAY_MS;
 use klamm_base::codec::Message;
 use klamm_base::rng::SeededRng;
 use klamm_base::{ErrorCode, Mono, Now, Uuid};
@@ -21,7 +22,6 @@ use klamm_wire::{JoinGroupRequest, OffsetCommitRequest};
 
 const TAG: i32 = 2_097_157;
 const CREATED_MS: i64 = 1_000;
-const DAY_MS: i64 = 86_400_000;
 const OWN_GROUP: &str = "klamm-link-old";
 const OFFSETS: &str = "__consumer_offsets";
 const ID: RequestId = RequestId(1);

@@ -15,6 +15,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
+use klamm_base::calendar::DAY_MS;
 use klamm_records::{
     AnyBatch, BatchBuilder, BatchHeader, BatchOptions, Batches, EndTxnMarker, Limits, Scratch, end_txn_batch,
 };
@@ -26,8 +27,6 @@ use crate::testing::{NOW_MS, Subject};
 use crate::{
     AppendContext, AppendOrigin, Appended, DeletedSegments, LogConfig, LogFault, LogOffset, LogView,
 };
-
-const DAY_MS: i64 = 86_400_000;
 
 fn rules() -> CleanRules {
     CleanRules {

@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use klamm_base::ErrorCode;
+use klamm_base::calendar::DAY_MS;
 use klamm_log::Disk;
 use klamm_node::{GRACE_MS, Inspector, Severity};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
@@ -16,8 +17,6 @@ use klamm_wire::{
 };
 
 use crate::configs::{BROKER, TOPIC, alter};
-
-const DAY_MS: i64 = 86_400_000;
 
 /// What a tool gets after inspections for `ms`: each failure as `function: cause`, without notices.
 pub fn failures_after(sim: &mut SimNode, ms: i64) -> Vec<String> {

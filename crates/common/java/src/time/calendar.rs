@@ -3,8 +3,6 @@
 
 use klamm_base::calendar::{date_of_days, days_of_date};
 
-/// Number of milliseconds in a day.
-pub const DAY_MS: i64 = 86_400_000;
 /// The first Gregorian day, counted from 1970 like all days here.
 pub const REFORM_DAY: i64 = -141_427;
 pub const REFORM_YEAR: i64 = 1582;

@@ -1,8 +1,8 @@
 //! Writes a time with a pattern.
 
-use super::calendar::{
-    DAY_MS, ERAS, HALF_DAYS, MONTHS, UTC_NAMES, WEEKDAYS, date_of, first_of_month, weekday,
-};
+use klamm_base::calendar::DAY_MS;
+
+use super::calendar::{ERAS, HALF_DAYS, MONTHS, UTC_NAMES, WEEKDAYS, date_of, first_of_month, weekday};
 use super::pattern::{DatePattern, Token};
 
 /// A field with at least this number of letters is written as a full name, and not as an abbreviation.

@@ -10,5 +10,5 @@ mod parse;
 mod pattern;
 mod resolve;
 
-pub use calendar::DAY_MS;
+pub use klamm_base::calendar::DAY_MS;
 pub use pattern::{DatePattern, PatternFault};

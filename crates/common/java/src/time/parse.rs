@@ -1,6 +1,8 @@
 //! Reads the fields of a text with a pattern.
 
-use super::calendar::{DAY_MS, ERAS, HALF_DAYS, MONTHS, UTC_NAMES, WEEKDAYS, date_of, first_of_month};
+use klamm_base::calendar::DAY_MS;
+
+use super::calendar::{ERAS, HALF_DAYS, MONTHS, UTC_NAMES, WEEKDAYS, date_of, first_of_month};
 use super::pattern::{DatePattern, Token};
 use super::resolve::{Fields, Unit};
 

@@ -3,7 +3,9 @@
 //! Values beyond their range count into larger units. Of fields that contradict each other, the later ones
 //! decide.
 
-use super::calendar::{Calendar, DAY_MS, REFORM_DAY, REFORM_YEAR, date_of, first_of_month, weekday};
+use klamm_base::calendar::DAY_MS;
+
+use super::calendar::{Calendar, REFORM_DAY, REFORM_YEAR, date_of, first_of_month, weekday};
 
 /// A field of Java's `Calendar`.
 #[derive(Clone, Copy)]

@@ -26,14 +26,6 @@ impl Connection {
         self.event(packet)
     }
 
-    /// The next event if it has already arrived.
-    pub fn received_event(&mut self) -> Result<Option<Bytes>, Error> {
-        match self.socket.input.take()? {
-            Some(packet) => self.event(packet),
-            None => Ok(None),
-        }
-    }
-
     fn event(&mut self, mut packet: Bytes) -> Result<Option<Bytes>, Error> {
         if is_end(&packet) {
             self.state = State::Idle;

@@ -6,9 +6,10 @@
 use std::collections::HashMap;
 use std::mem::{Discriminant, discriminant};
 
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Logical, Schema, SchemaAndValue, SchemaBuilder, Type, Value};
 
-use crate::logical::{DAY_MS, is_scalar_of, time_of_day};
+use crate::logical::{is_scalar_of, time_of_day};
 
 /// The types of numbers, from narrow to wide. A number can be converted to each type after its own.
 const NUMBERS: [Type; 6] = [Type::Int8, Type::Int16, Type::Int32, Type::Int64, Type::Float32, Type::Float64];

@@ -4,10 +4,8 @@ use std::fmt::Display;
 use std::io::Write;
 
 use klamm_base::base64;
-use klamm_base::calendar::date_of_days;
+use klamm_base::calendar::{DAY_MS, date_of_days};
 use klamm_connect_api::Value;
-
-use crate::logical::DAY_MS;
 
 /// Appends the text of a value. Strings and bytes have quotation marks only within other values.
 pub(super) fn print(out: &mut Vec<u8>, value: &Value) {

@@ -1,6 +1,6 @@
 //! Reads the messages that stand for decimals, dates and times.
 
-use klamm_base::calendar::{date_of_days, days_of_date};
+use klamm_base::calendar::{DAY_SECONDS, date_of_days, days_of_date};
 use klamm_connect_api::{
     Bytes, Decimal, Failure, Field, Logical, Schema, SchemaBuilder, Struct, Type, Value,
 };
@@ -10,7 +10,6 @@ use super::names::{PRECISION, Params};
 use super::settings::Options;
 use crate::logical::rescaled;
 
-const DAY_SECONDS: i64 = 86_400;
 const SECOND_NANOS: i64 = 1_000_000_000;
 const MILLI_NANOS: i64 = 1_000_000;
 

@@ -1,9 +1,10 @@
 //! The cast of one value to another type. A cast to an integer drops the fraction, as in Java.
 
 use klamm_base::base64;
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Failure, Type, Value};
 use klamm_java::java_trim;
-use klamm_java::time::{DAY_MS, DatePattern};
+use klamm_java::time::DatePattern;
 
 /// The types that values can be cast to.
 pub const TARGETS: [Type; 8] = [

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::settings::Rule;
 use klamm_connect_api::{
     Failure, Logical, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Settings, Struct, Type,
     Value,
 };
-use klamm_java::time::DAY_MS;
 
 use super::time_format::TimeFormat;
 use crate::common::maps::{self, HashedMap};

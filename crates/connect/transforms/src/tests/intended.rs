@@ -1,7 +1,7 @@
 //! The results that differ from Java's on purpose. Each needs its class, and its cause in the case.
 
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Decimal, Failure};
-use klamm_java::time::DAY_MS;
 
 use super::read::{Words, text};
 use crate::times::parse_iso;

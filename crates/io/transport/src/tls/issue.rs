@@ -3,6 +3,7 @@
 use std::io;
 use std::net::IpAddr;
 
+use klamm_base::calendar::DAY_MS;
 use ring::digest::{SHA256, digest};
 use ring::rand::{SecureRandom, SystemRandom};
 use ring::signature::{ECDSA_P256_SHA256_ASN1_SIGNING as SIGNING, EcdsaKeyPair, KeyPair};
@@ -13,7 +14,6 @@ use crate::x509::certificate::{DNS_NAME, IP_ADDRESS};
 use crate::x509::der::{self, encode};
 use crate::x509::time;
 
-const DAY_MS: i64 = 86_400_000;
 const TRUE: &[u8] = &[der::BOOLEAN, 1, 0xff];
 
 /// The contents of a new certificate.

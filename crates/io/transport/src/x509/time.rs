@@ -1,12 +1,11 @@
 //! The dates of certificates, as seconds since 1970 (RFC 5280, 4.1.2.5).
 
-use klamm_base::calendar::{date_of_days, days_of_date};
+use klamm_base::calendar::{DAY_SECONDS, date_of_days, days_of_date};
 
 use super::der::{self, Der};
 
 const UTC_TIME: u8 = 0x17;
 const GENERALIZED_TIME: u8 = 0x18;
-const DAY: i64 = 86_400;
 
 pub fn read(der: &mut Der<'_>) -> Option<i64> {
     let element = der.element()?;
@@ -22,14 +21,14 @@ pub fn read(der: &mut Der<'_>) -> Option<i64> {
     let &[month @ 1..=12, day @ 1..=31, hour @ ..24, minute @ ..60, second @ ..=60] = rest else {
         return None;
     };
-    Some(days_of_date(year, month, day) * DAY + hour * 3600 + minute * 60 + second)
+    Some(days_of_date(year, month, day) * DAY_SECONDS + hour * 3600 + minute * 60 + second)
 }
 
 /// Encodes a time in the years from 1970 to 9999; other times become the nearest of these.
 pub fn encode(seconds: i64) -> Vec<u8> {
-    let seconds = seconds.clamp(0, days_of_date(10_000, 1, 1) * DAY - 1);
-    let days = seconds / DAY;
-    let time = seconds % DAY;
+    let seconds = seconds.clamp(0, days_of_date(10_000, 1, 1) * DAY_SECONDS - 1);
+    let days = seconds / DAY_SECONDS;
+    let time = seconds % DAY_SECONDS;
     let (year, month, day) = date_of_days(days);
     let text = format!("{year}{month:02}{day:02}{:02}{:02}{:02}Z", time / 3600, time / 60 % 60, time % 60);
     match year < 2050 {

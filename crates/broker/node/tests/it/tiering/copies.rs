@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use klamm_base::calendar::DAY_MS;
 use klamm_records::BatchOptions;
 use klamm_sim::requests::{batch_at, marker, produce};
 
@@ -42,7 +43,6 @@ fn local_retention_by_size_keeps_the_newest_bytes() {
 
 #[test]
 fn timestamps_in_the_future_keep_segments_on_the_disk_and_cause_one_warning() {
-    const DAY_MS: i64 = 86_400_000;
     let mut node = Tiered::new(PLAIN, &[("message.timestamp.after.max.ms", "172800000")]);
     node.tier(3);
     let batch = batch_at(node.sim.now.wall_ms + DAY_MS, BatchOptions::default(), &["tomorrow"]);

@@ -14,9 +14,6 @@ use klamm_node_host::waiting::signal::Permits;
 use klamm_remote::backup::sealing::Key;
 use klamm_remote::{StoreFault, StoreRequest, backup};
 
-/// Time for which the objects of a deleted topic or an abandoned history are kept.
-pub const DAY_MS: i64 = 24 * 3_600_000;
-
 pub struct Backup {
     pub replicas: Arc<LocalReplicas>,
     pub storage: Arc<RemoteStorage>,

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use klamm_base::TopicIdPartition;
+use klamm_base::calendar::DAY_MS;
 use klamm_remote::backup::log::{self, Chunks, HEAD, Head, Names};
 use klamm_remote::backup::{BackupFault, REFRESH_MS};
 use klamm_remote::{StoreFault, StoreRequest};
 
-use super::context::{Backup, DAY_MS};
+use super::context::Backup;
 
 /// Time for which an object stays that is no longer needed. A rehearsal, or the next leader, may have read its name.
 const GRACE_MS: i64 = 3_600_000;

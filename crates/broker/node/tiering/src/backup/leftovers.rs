@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use klamm_base::calendar::DAY_MS;
 use klamm_base::{Mono, Uuid};
 use klamm_node_host::events::{BackupEvent, RemoteEvent, RemoteFault};
 use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::{REFRESH_MS, log};
 
-use super::context::{Backup, DAY_MS};
+use super::context::Backup;
 use super::hold;
 use super::selection::Topics;
 use crate::metadata_topic;

@@ -2,13 +2,12 @@
 
 use std::fmt::Write;
 
-use klamm_base::calendar::date_of_days;
+use klamm_base::calendar::{DAY_SECONDS, date_of_days};
 use klamm_connect_api::{Decimal, Logical, Schema, Type, Value};
 
 const MILLIS: u32 = 3;
 const MICROS: u32 = 6;
 const NANOS: u32 = 9;
-const DAY_SECONDS: i64 = 86_400;
 /// Debezium writes `infinity` as a time in or after this year, or as the largest number.
 const INFINITE_YEAR: i64 = 5_877_611;
 

@@ -1,6 +1,7 @@
 //! One value of a column in a row. Values that the column's type does not allow are refused, because readers
 //! would change them, or fail on the whole file.
 
+use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Decimal, Failure, Value};
 use klamm_connect_transforms::times::parse_iso;
 use klamm_schema::avro_binary::{put_bytes, put_count, put_long};
@@ -9,7 +10,6 @@ use serde_core::de::IgnoredAny;
 
 use super::leaf::{Leaf, decimal_bytes};
 
-const DAY_MS: i64 = 86_400_000;
 /// Parquet does not define infinite timestamps. DuckDB uses this number and its negation in every unit.
 const INFINITY: i64 = i64::MAX;
 /// Debezium's numbers for infinite timestamps are at least this far from zero, in every unit.

@@ -198,11 +198,6 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(CONSUMER_PROTOCOL_TYPE)
     }
 
-    /// A group that only has offsets: no member has ever joined.
-    pub fn is_simple(&self) -> bool {
-        self.protocol_type.is_none() && self.state == ClassicGroupState::Empty && self.pending_join.is_empty()
-    }
-
     /// The longest rebalance timeout of a member.
     pub fn rebalance_timeout_ms(&self) -> i32 {
         self.members.values().map(|member| member.rebalance_timeout_ms).max().unwrap_or(0).max(0)

@@ -2,12 +2,11 @@
 
 use std::fmt::Write;
 
-use klamm_base::calendar::{date_of_days, days_of_date};
+use klamm_base::calendar::{DAY_SECONDS, date_of_days, days_of_date};
 
 use super::kind::Kind;
 use crate::sink::values::fit::Unfit;
 
-const DAY_SECONDS: i64 = 86_400;
 const NO_DATE: Unfit = Unfit(
     "the value is neither a text in ISO 8601 nor a logical type with a date up to the year 9999; only a column \
      of text holds infinity and other years",

@@ -1,8 +1,7 @@
 //! Dates and times as PostgreSQL reads them, in UTC and the Gregorian calendar.
 
-use klamm_base::calendar::date_of_days;
+use klamm_base::calendar::{DAY_SECONDS, date_of_days};
 
-const DAY_SECONDS: i64 = 86_400;
 /// The numbers that PostgreSQL's JDBC driver, and so Debezium, uses for infinite timestamps.
 const INFINITY: i64 = 9_223_372_036_825_200_000;
 const NEGATIVE_INFINITY: i64 = -9_223_372_036_832_400_000;
