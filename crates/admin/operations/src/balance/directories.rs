@@ -1,5 +1,6 @@
 //! Empties a log directory into the others of its broker. The broker chooses and makes the moves; two of its settings tell it to.
 
+use klamm_client_core::admin::configs::describe_request;
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{Cluster, ErrorCode};
 use klamm_settings::BalanceSettings;
@@ -8,7 +9,7 @@ use super::preview::directory_moves;
 use super::survey::{CORDONED, Controller, alter, broker_resource, cannot_alter};
 use super::{BalancePlan, Overrides};
 use crate::cluster::{directories, nodes};
-use crate::configs::{describe_request, entries_of};
+use crate::configs::entries_of;
 use crate::{Fault, FaultKind, Mode, Result};
 
 const LISTS: [&str; 2] = [CORDONED, BalanceSettings::LEAVING_DIRS];

@@ -10,7 +10,7 @@ use klamm_balance::{
     Executor, Move, RATES, Resource, Run, SettingChange, State, Step, THROTTLED_REPLICAS, Topic,
 };
 use klamm_base::Mono;
-use klamm_client_core::admin::configs::{self, ResourceType};
+use klamm_client_core::admin::configs::{self, ResourceType, describe_request};
 use klamm_client_core::admin::elections::{ElectionType, elect_leaders};
 use klamm_client_core::admin::reassignments::alter_reassignments;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
@@ -19,7 +19,7 @@ use klamm_settings::{BalanceMode, BalanceSettings};
 use super::survey::{Controller, Survey, alter, broker_resource, replicas_of};
 use super::{BalanceStatus, Decommission, LeavingBroker, Overrides};
 use crate::brokers::permission;
-use crate::configs::{ConfigOrigin, describe_request, entries_of};
+use crate::configs::{ConfigOrigin, entries_of};
 use crate::reassignments::{self, RunningMove};
 use crate::topics::selection::all_succeeded;
 use crate::{Fault, FaultKind, Mode, Result};

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_balance::{Broker, BrokerState, Disk, Goal, Partition, State, Topic};
-use klamm_client_core::admin::configs::{Change, Operation, Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::configs::{
+    Change, Operation, Resource, ResourceType, alter_configs, describe_request,
+};
 use klamm_client_core::admin::log_dirs::LogDirDescription;
 use klamm_client_core::{ClientFault, Cluster, ErrorCode};
 use klamm_config::Properties;
@@ -17,7 +19,7 @@ use crate::brokers::layout::{Layout, TopicLayout};
 use crate::brokers::moving::{self, Moving};
 use crate::brokers::{ask, permission};
 use crate::cluster::{directories, nodes};
-use crate::configs::{describe_request, entries_of};
+use crate::configs::entries_of;
 use crate::{Fault, Mode, Result};
 
 pub(super) const CORDONED: &str = "cordoned.log.dirs";

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_client_core::{ClientFault, Cluster, ErrorCode, TopicPartition};
-use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
+use klamm_client_core::admin::log_dirs::{call_log_dirs, replicas_request};
+use klamm_client_core::{ClientFault, Cluster, TopicPartition};
 use klamm_wire::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 
 use super::ask::{self, Missing};
@@ -70,17 +70,15 @@ impl Sizes {
 }
 
 fn requests(layout: &Layout, partitions: &[TopicPartition]) -> BTreeMap<i32, DescribeLogDirsRequest> {
-    let mut asked = BTreeMap::<i32, BTreeMap<&str, Vec<i32>>>::new();
+    let mut asked = BTreeMap::<i32, Vec<&TopicPartition>>::new();
     for id in partitions {
         let Ok(PartitionLayout { leader: Some(_), replicas, .. }) = layout.partition(id) else { continue };
         for broker in replicas.iter().filter(|broker| layout.brokers.contains_key(broker)) {
-            asked.entry(*broker).or_default().entry(&id.topic).or_default().push(id.partition);
+            asked.entry(*broker).or_default().push(id);
         }
     }
-    let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
-    let requests = asked.into_iter().map(|(broker, topics)| {
-        let topics = Some(topics.into_iter().map(topic).collect());
-        (broker, DescribeLogDirsRequest { topics, klamm_remote: true, ..Default::default() })
+    let requests = asked.into_iter().map(|(broker, partitions)| {
+        (broker, DescribeLogDirsRequest { klamm_remote: true, ..replicas_request(partitions) })
     });
     requests.collect()
 }
@@ -90,11 +88,5 @@ async fn ask(
     broker: i32,
     request: &DescribeLogDirsRequest,
 ) -> Result<DescribeLogDirsResponse, ClientFault> {
-    let response = cluster.node(broker).await?.call(request).await?;
-    ClientFault::check(response.error_code, None)?;
-    // Before version 3, a refusal is an empty list.
-    match response.results.is_empty() {
-        true => Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed)),
-        false => Ok(response),
-    }
+    call_log_dirs(&cluster.node(broker).await?, request).await
 }

@@ -1,5 +1,6 @@
 //! How current a broker's part of the backup in remote storage is.
 
+use klamm_client_core::admin::log_dirs::replicas_request;
 use klamm_client_core::{ClientFault, Connection};
 use klamm_wire::DescribeLogDirsRequest;
 use klamm_wire::describe_log_dirs::BackupState;
@@ -23,8 +24,7 @@ impl BrokerBackup {
     /// # Errors
     /// The broker does not respond, or the user may not describe the cluster.
     pub async fn ask(broker: &Connection) -> Result<Option<BrokerBackup>, ClientFault> {
-        let request =
-            DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_remote: true, ..Default::default() };
+        let request = DescribeLogDirsRequest { klamm_remote: true, ..replicas_request([]) };
         let response = broker.call(&request).await?;
         ClientFault::check(response.error_code, None)?;
         Ok(BrokerBackup::of(response.klamm_backup))

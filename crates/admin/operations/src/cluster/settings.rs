@@ -1,10 +1,9 @@
-//! One setting of brokers or topics. The client's `describe_configs` returns all settings, with their synonyms.
+//! One setting of brokers or topics. The client's `describe_configs` returns all settings.
 
 use std::collections::BTreeMap;
 
-use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
 use klamm_client_core::{ClientFault, Cluster};
-use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 use crate::brokers::ask;
@@ -34,12 +33,7 @@ pub async fn of_topics(
 }
 
 pub(super) fn request(kind: ResourceType, names: Vec<String>, setting: &str) -> DescribeConfigsRequest {
-    let resources = names.into_iter().map(|resource_name| DescribeConfigsResource {
-        resource_type: kind as i8,
-        resource_name,
-        configuration_keys: Some(vec![setting.to_owned()]),
-    });
-    DescribeConfigsRequest { resources: resources.collect(), ..DescribeConfigsRequest::default() }
+    describe_request(names.into_iter().map(|name| Resource { kind, name }), Some(&[setting]))
 }
 
 /// The values in a response, by the name of their resource.

@@ -1,9 +1,10 @@
 //! The settings of one resource.
 
-use klamm_client_core::admin::configs::{DescribeConfigsResourceResult as Entry, Resource, ResourceType};
+use klamm_client_core::admin::configs::{
+    DescribeConfigsResourceResult as Entry, Resource, ResourceType, describe_request,
+};
 use klamm_client_core::runtime::concurrent::first_ok;
 use klamm_client_core::{ClientFault, Cluster};
-use klamm_wire::describe_configs::DescribeConfigsResource;
 use klamm_wire::{DescribeConfigsRequest, DescribeConfigsResponse};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -121,23 +122,6 @@ async fn of_broker(cluster: &Cluster, kind: ResourceType, id: i32) -> Result<Vec
     let request = describe_request([Resource { kind, name: id.to_string() }], None);
     let request = DescribeConfigsRequest { include_documentation: true, ..request };
     entries_of(ask::within(ask::TIME_LIMIT, async { cluster.node(id).await?.call(&request).await }).await?)
-}
-
-/// Asks for these keys, or for all.
-pub fn describe_request(
-    resources: impl IntoIterator<Item = Resource>,
-    keys: Option<&[&str]>,
-) -> DescribeConfigsRequest {
-    let resources = resources.into_iter().map(|resource| DescribeConfigsResource {
-        resource_type: resource.kind as i8,
-        resource_name: resource.name,
-        configuration_keys: keys.map(|keys| keys.iter().map(ToString::to_string).collect()),
-    });
-    DescribeConfigsRequest {
-        resources: resources.collect(),
-        include_synonyms: true,
-        include_documentation: false,
-    }
 }
 
 /// The settings of the only resource in a response.

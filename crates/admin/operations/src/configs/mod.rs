@@ -15,8 +15,8 @@ mod values;
 mod warnings;
 
 pub use change::{SetConfig, UnsetConfig};
+pub(crate) use describe::entries_of;
 pub use describe::{ConfigQuery, Settings, describe};
-pub(crate) use describe::{describe_request, entries_of};
 pub use outcome::{ChangedSetting, ChangedSettings};
 pub use remote_warnings::REMOTE_STORAGE_ENABLE;
 pub use resource::ConfigKind;

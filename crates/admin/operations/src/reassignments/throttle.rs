@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
 use klamm_client_core::Cluster;
-use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs};
+use klamm_client_core::admin::configs::{Resource, ResourceType, alter_configs, describe_request};
 use klamm_client_core::admin::plans::throttles::{Changes, Copies, RATES, THROTTLED_REPLICAS, changes};
 use klamm_wire::describe_configs::DescribeConfigsResult;
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ use super::moves::Move;
 use crate::brokers::layout::Layout;
 use crate::brokers::moving::{self, Moving};
 use crate::brokers::{ask, permission};
-use crate::configs::{ConfigOrigin, describe_request, entries_of};
+use crate::configs::{ConfigOrigin, entries_of};
 use crate::{Change, CommandLine, Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// Maximum number of topics in one request.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_client_core::admin::configs::{Resource, ResourceType};
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
 use klamm_client_core::admin::reassignments::Reassignment;
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_link::topic::{LINKED, TopicLink};
@@ -16,7 +16,7 @@ use crate::Result;
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::layout::{Layout, PartitionLayout};
 use crate::brokers::moving;
-use crate::configs::{describe_request, entries_of};
+use crate::configs::entries_of;
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct TopicDetails {

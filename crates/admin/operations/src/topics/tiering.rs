@@ -1,13 +1,13 @@
 //! What a client can know about the remote part of a topic.
 
-use klamm_client_core::admin::configs::{Resource, ResourceType};
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 
 use crate::brokers::ask::{self, Missing};
 use crate::brokers::layout::{Layout, TopicLayout};
 use crate::brokers::offsets::{self, ByPartition};
-use crate::configs::{REMOTE_STORAGE_ENABLE, describe_request, entries_of};
+use crate::configs::{REMOTE_STORAGE_ENABLE, entries_of};
 
 /// The offsets are empty unless the topic is tiered.
 #[derive(Default)]

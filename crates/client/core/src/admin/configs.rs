@@ -61,6 +61,24 @@ impl Resource {
     }
 }
 
+/// The request for the settings with these keys, or for all, with their synonyms.
+#[doc(hidden)]
+pub fn describe_request(
+    resources: impl IntoIterator<Item = Resource>,
+    keys: Option<&[&str]>,
+) -> DescribeConfigsRequest {
+    let resources = resources.into_iter().map(|resource| DescribeConfigsResource {
+        resource_type: resource.kind as i8,
+        resource_name: resource.name,
+        configuration_keys: keys.map(|keys| keys.iter().map(ToString::to_string).collect()),
+    });
+    DescribeConfigsRequest {
+        resources: resources.collect(),
+        include_synonyms: true,
+        include_documentation: false,
+    }
+}
+
 /// The settings of some resources with their synonyms. Each resource is described by a broker that knows it.
 ///
 /// # Errors
@@ -71,16 +89,7 @@ pub async fn describe_configs(
 ) -> Result<ByResource<Vec<DescribeConfigsResourceResult>>, ClientFault> {
     let mut found = BTreeMap::new();
     for (node_id, resources) in by_node(resources.iter().cloned(), Resource::only_at) {
-        let asked = resources.iter().map(|resource| DescribeConfigsResource {
-            resource_type: resource.kind as i8,
-            resource_name: resource.name.clone(),
-            configuration_keys: None,
-        });
-        let request = DescribeConfigsRequest {
-            resources: asked.collect(),
-            include_synonyms: true,
-            include_documentation: false,
-        };
+        let request = describe_request(resources.iter().cloned(), None);
         let response = match node_id {
             Some(node_id) => cluster.send_to_node(node_id, &request).await?,
             None => cluster.send_to_any(&request).await?,

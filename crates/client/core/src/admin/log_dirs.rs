@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::{ErrorCode, TopicPartition};
 use klamm_wire::alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
-use klamm_wire::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest};
+use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
+use klamm_wire::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, DescribeLogDirsResponse};
 
-use crate::{ClientFault, Cluster};
+use crate::{ClientFault, Cluster, Connection};
 
 /// A log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +34,40 @@ pub struct ReplicaInfo {
     pub is_future: bool,
 }
 
+/// The request for a broker's directories with the replicas of these partitions.
+#[doc(hidden)]
+pub fn replicas_request<'a>(
+    partitions: impl IntoIterator<Item = &'a TopicPartition>,
+) -> DescribeLogDirsRequest {
+    let mut topics = BTreeMap::<&str, Vec<i32>>::new();
+    for id in partitions {
+        topics.entry(&id.topic).or_default().push(id.partition);
+    }
+    let topic = |(name, partitions): (&str, _)| DescribableLogDirTopic { topic: name.to_owned(), partitions };
+    DescribeLogDirsRequest { topics: Some(topics.into_iter().map(topic).collect()), ..Default::default() }
+}
+
+/// Sends the request once.
+///
+/// # Errors
+/// [`ClientFault`], also if the broker refuses the request.
+#[doc(hidden)]
+pub async fn call_log_dirs(
+    broker: &Connection,
+    request: &DescribeLogDirsRequest,
+) -> Result<DescribeLogDirsResponse, ClientFault> {
+    checked(broker.call(request).await?)
+}
+
+fn checked(response: DescribeLogDirsResponse) -> Result<DescribeLogDirsResponse, ClientFault> {
+    ClientFault::check(response.error_code, None)?;
+    // Before version 3, a refusal is an empty list.
+    if response.results.is_empty() {
+        return Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed));
+    }
+    Ok(response)
+}
+
 /// The directories of one broker, with all that is in them.
 ///
 /// # Errors
@@ -42,11 +77,7 @@ pub async fn describe_log_dirs(
     node_id: i32,
 ) -> Result<Vec<LogDirDescription>, ClientFault> {
     let request = DescribeLogDirsRequest { topics: None, ..Default::default() };
-    let response = cluster.send_to_node(node_id, &request).await?;
-    if response.results.is_empty() {
-        ClientFault::check(response.error_code, None)?;
-        return Err(ClientFault::refused(ErrorCode::ClusterAuthorizationFailed));
-    }
+    let response = checked(cluster.send_to_node(node_id, &request).await?)?;
     let directories = response.results.into_iter().map(|directory| {
         let topics = directory.topics.into_iter();
         let replicas = topics.flat_map(|topic| {

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use klamm_base::codec::Records;
 use klamm_base::{ErrorCode, Uuid};
-use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
 use klamm_client_core::{ClientFault, Cluster, Connection, Request, Topic};
-use klamm_wire::describe_configs::{DescribeConfigsResource, DescribeConfigsResourceResult};
+use klamm_wire::describe_configs::DescribeConfigsResourceResult;
 use klamm_wire::fetch::{FetchPartition, FetchTopic};
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
-use klamm_wire::{DescribeConfigsRequest, FetchRequest, ListOffsetsRequest, ProduceRequest};
+use klamm_wire::{FetchRequest, ListOffsetsRequest, ProduceRequest};
 
 /// The timestamps with which ListOffsets asks for the start and the end of a log.
 pub const END: i64 = -1;
@@ -83,12 +83,8 @@ impl Leader {
 
     /// Some settings of the topic.
     pub async fn configs(&self, names: &[&str]) -> Result<Vec<DescribeConfigsResourceResult>, ClientFault> {
-        let resources = vec![DescribeConfigsResource {
-            resource_type: ResourceType::Topic as i8,
-            resource_name: self.topic.name.clone(),
-            configuration_keys: Some(names.iter().map(|name| (*name).to_owned()).collect()),
-        }];
-        self.call(&DescribeConfigsRequest { resources, ..Default::default() }, |response| {
+        let topic = Resource { kind: ResourceType::Topic, name: self.topic.name.clone() };
+        self.call(&describe_request([topic], Some(names)), |response| {
             let result = only(response.results.into_iter())?;
             ClientFault::check(result.error_code, result.error_message).map(|()| result.configs)
         })

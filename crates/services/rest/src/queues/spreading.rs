@@ -3,11 +3,9 @@
 
 use std::time::Duration;
 
-use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
 use klamm_client_core::{ClientFault, ErrorCode};
 use klamm_config::Properties;
-use klamm_wire::DescribeConfigsRequest;
-use klamm_wire::describe_configs::DescribeConfigsResource;
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -65,12 +63,9 @@ async fn first_lagging(
     leaders: impl Iterator<Item = i32>,
     wanted: &[(&str, &str)],
 ) -> std::result::Result<Option<i32>, ClientFault> {
-    let resource = DescribeConfigsResource {
-        resource_type: ResourceType::Group as i8,
-        resource_name: group.to_owned(),
-        configuration_keys: Some(wanted.iter().map(|(name, _)| (*name).to_owned()).collect()),
-    };
-    let request = DescribeConfigsRequest { resources: vec![resource], ..DescribeConfigsRequest::default() };
+    let keys: Vec<&str> = wanted.iter().map(|(name, _)| *name).collect();
+    let request =
+        describe_request([Resource { kind: ResourceType::Group, name: group.to_owned() }], Some(&keys));
     for leader in leaders {
         let response = call.caller.cluster.node(leader).await?.call(&request).await?;
         for result in &response.results {

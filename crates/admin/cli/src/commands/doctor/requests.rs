@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 
 use klamm_base::TopicPartition;
 use klamm_base::codec::{Message, Writer};
-use klamm_client_core::admin::configs::ResourceType;
+use klamm_client_core::admin::configs::{Resource, ResourceType, describe_request};
+use klamm_client_core::admin::log_dirs::{call_log_dirs, replicas_request};
 use klamm_client_core::admin::records::OffsetSpec;
 use klamm_client_core::{ClientFault, Connection, ErrorCode};
 use klamm_config::Properties;
-use klamm_wire::describe_configs::DescribeConfigsResource;
-use klamm_wire::describe_log_dirs::DescribableLogDirTopic;
 use klamm_wire::list_offsets::{ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsTopic};
 use klamm_wire::metadata::{MetadataRequestTopic, MetadataResponseTopic};
 use klamm_wire::{
-    ApiKey, DescribeConfigsRequest, DescribeLogDirsRequest, ListOffsetsRequest, MetadataRequest,
-    MetadataResponse, SaslHandshakeRequest, SaslHandshakeResponse,
+    ApiKey, ListOffsetsRequest, MetadataRequest, MetadataResponse, SaslHandshakeRequest,
+    SaslHandshakeResponse,
 };
 
 /// Maximum time for which a broker searches remote storage for an offset; below the default time limit of a step.
@@ -49,10 +48,7 @@ pub async fn configs(
     name: String,
     keys: &[&str],
 ) -> Result<Properties, ClientFault> {
-    let configuration_keys = Some(keys.iter().map(|key| (*key).to_owned()).collect());
-    let resource =
-        DescribeConfigsResource { resource_type: kind as i8, resource_name: name, configuration_keys };
-    let request = DescribeConfigsRequest { resources: vec![resource], ..Default::default() };
+    let request = describe_request([Resource { kind, name }], Some(keys));
     let mut properties = Properties::new();
     for result in connection.call(&request).await?.results {
         ClientFault::check(result.error_code, result.error_message)?;
@@ -68,13 +64,7 @@ pub async fn configs_of_each(
     names: Vec<String>,
     keys: &[&str],
 ) -> Result<BTreeMap<String, Properties>, ClientFault> {
-    let resource = |resource_name| DescribeConfigsResource {
-        resource_type: kind as i8,
-        resource_name,
-        configuration_keys: Some(keys.iter().map(|key| (*key).to_owned()).collect()),
-    };
-    let request =
-        DescribeConfigsRequest { resources: names.into_iter().map(resource).collect(), ..Default::default() };
+    let request = describe_request(names.into_iter().map(|name| Resource { kind, name }), Some(keys));
     let mut found = BTreeMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|it| it.error_code == 0) {
         let values = result.configs.into_iter().filter_map(|it| Some((it.name, it.value?)));
@@ -123,7 +113,7 @@ pub async fn offsets(
     Ok(found)
 }
 
-/// The sizes of replicas on the broker's disks. The partitions must be sorted.
+/// The sizes of replicas on the broker's disks.
 pub async fn sizes(
     connection: &Connection,
     partitions: &[&TopicPartition],
@@ -132,13 +122,7 @@ pub async fn sizes(
     if partitions.is_empty() {
         return Ok(sizes);
     }
-    let topics = partitions.chunk_by(|one, next| one.topic == next.topic).map(|run| DescribableLogDirTopic {
-        topic: run[0].topic.to_string(),
-        partitions: run.iter().map(|id| id.partition).collect(),
-    });
-    let request = DescribeLogDirsRequest { topics: Some(topics.collect()), ..Default::default() };
-    let response = connection.call(&request).await?;
-    ClientFault::check(response.error_code, None)?;
+    let response = call_log_dirs(connection, &replicas_request(partitions.iter().copied())).await?;
     for topic in response.results.iter().flat_map(|directory| &directory.topics) {
         let replicas = topic.partitions.iter().filter(|replica| !replica.is_future_key);
         sizes.extend(
@@ -155,13 +139,8 @@ pub async fn group_settings(
     ids: &[String],
 ) -> Result<BTreeMap<String, Properties>, ClientFault> {
     const DYNAMIC_GROUP_CONFIG: i8 = 8;
-    let resource = |id: &String| DescribeConfigsResource {
-        resource_type: ResourceType::Group as i8,
-        resource_name: id.clone(),
-        configuration_keys: None,
-    };
-    let request =
-        DescribeConfigsRequest { resources: ids.iter().map(resource).collect(), ..Default::default() };
+    let resources = ids.iter().map(|id| Resource { kind: ResourceType::Group, name: id.clone() });
+    let request = describe_request(resources, None);
     let mut groups = BTreeMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|result| result.error_code == 0)
     {

@@ -1,5 +1,6 @@
 //! The `-stray` directories of the brokers, which use disk space and may have the last copy of records.
 
+use klamm_client_core::admin::log_dirs::{call_log_dirs, replicas_request};
 use klamm_client_core::runtime::concurrent::join_all;
 use klamm_client_core::{ClientFault, ErrorCode};
 use klamm_wire::DescribeLogDirsRequest;
@@ -35,10 +36,8 @@ pub async fn examine(brokers: &[Broker]) -> Vec<Check> {
 
 /// The path and the size of each directory.
 async fn find(broker: &Broker) -> Result<Vec<(String, i64)>, ClientFault> {
-    let request =
-        DescribeLogDirsRequest { topics: Some(Vec::new()), klamm_strays: STRAY_SIZES, klamm_remote: false };
-    let response = broker.connection.call(&request).await?;
-    ClientFault::check(response.error_code, None)?;
+    let request = DescribeLogDirsRequest { klamm_strays: STRAY_SIZES, ..replicas_request([]) };
+    let response = call_log_dirs(&broker.connection, &request).await?;
     let mut strays = Vec::new();
     for directory in response.results {
         let found = directory.klamm_strays.into_iter().flatten();
