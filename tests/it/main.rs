@@ -13,6 +13,7 @@ mod earlier;
 mod examples;
 mod failing;
 mod faults;
+mod harness;
 mod listeners;
 mod lost_disks;
 mod metrics;

@@ -17,6 +17,23 @@ pub fn klamm() -> Command {
     command
 }
 
+/// `klamm dev` on a free port, with its data in `dir`.
+pub fn dev_in(dir: impl AsRef<Path>) -> Command {
+    let mut command = klamm();
+    command.args(["dev", "--port", "0", "--dir"]).arg(dir.as_ref());
+    command
+}
+
+/// Waits until a condition holds.
+#[track_caller]
+pub fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
+    let end = Instant::now() + PATIENCE;
+    while !condition() {
+        assert!(Instant::now() < end, "still not so after {PATIENCE:?}: {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
 /// Runs the program to its end.
 pub fn run(arguments: &[&str]) -> Output {
     klamm().args(arguments).output().expect("the program runs")
@@ -48,8 +65,7 @@ pub struct Node {
 impl Node {
     /// Starts `klamm dev` on a free port.
     pub fn dev(dir: &Path) -> Node {
-        let dir = dir.to_str().expect("a name of characters");
-        Node::start(klamm().args(["dev", "--port", "0", "--dir", dir]))
+        Node::start(&mut dev_in(dir))
     }
 
     /// Waits for the banner and takes the port from it.
@@ -107,6 +123,12 @@ impl Node {
             (name.to_owned(), port.parse().expect("a number"))
         };
         addresses.map(|(_, text)| address(text)).collect()
+    }
+
+    /// Like [`Node::line_with`], but the line may have been read before.
+    pub fn first_line_with(&mut self, text: &str) -> String {
+        let read = self.read.iter().find(|line| line.contains(text)).cloned();
+        read.unwrap_or_else(|| self.line_with(text))
     }
 
     /// The next line of standard output that contains `text`.

@@ -3,11 +3,10 @@
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::process::{Node, PATIENCE, run};
+use crate::process::{Node, eventually, run};
 
 pub fn text(path: &Path) -> &str {
     path.to_str().expect("a name of characters")
@@ -119,14 +118,16 @@ fn a_server_is_started_as_by_kafkas_script() {
     assert_eq!(script(tree.path(), "kafka-server-start.sh", &start).0, Some(0));
     let daemon = Daemon::of(&file);
     let log = |name: &str| fs::read_to_string(tree.path().join("logs").join(name)).unwrap_or_default();
-    until("it has started", || log("server.log").contains("Kafka Server started"));
+    eventually("it has started", || log("server.log").contains("Kafka Server started"));
     daemon.signal("HUP");
     daemon.signal("QUIT");
-    until("it continues after SIGHUP and SIGQUIT", || log("kafkaServer.out").contains("Log directories:"));
+    eventually("it continues after SIGHUP and SIGQUIT", || {
+        log("kafkaServer.out").contains("Log directories:")
+    });
     assert!(log("kafkaServer.out").contains("Kafka Server started"));
     assert!(!log("server.log").contains("thread dump"), "thread dumps are not part of the log");
     daemon.signal("TERM");
-    until("it has stopped", || log("server.log").contains("Kafka Server stopped"));
+    eventually("it has stopped", || log("server.log").contains("Kafka Server stopped"));
 }
 
 /// The process id of a daemon, which is found by its properties file.
@@ -140,7 +141,7 @@ impl Daemon {
             let daemon = processes.iter().find(|process| process.words[0].ends_with("kafka-server-start"));
             daemon.map(|process| process.id.to_string())
         };
-        until("it runs", || pid().is_some());
+        eventually("it runs", || pid().is_some());
         Daemon(pid().expect("it runs"))
     }
 
@@ -152,14 +153,6 @@ impl Daemon {
 impl Drop for Daemon {
     fn drop(&mut self) {
         let _ = Command::new("kill").args(["-s", "KILL", &self.0]).stderr(Stdio::null()).status();
-    }
-}
-
-fn until(what: &str, is_so: impl Fn() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !is_so() {
-        assert!(Instant::now() < end, "never: {what}");
-        std::thread::sleep(Duration::from_millis(10));
     }
 }
 

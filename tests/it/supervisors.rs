@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::cli::harness::Shell;
 use crate::cluster::kill;
+use crate::harness::Shell;
 use crate::metrics::{get, observed};
 use crate::process::{Node, PATIENCE};
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 /// With one space between columns.
 fn rows(table: &str) -> Vec<String> {

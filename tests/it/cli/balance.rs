@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 /// The disk may be full of other files.
 const CLUSTER: &str = "--nodes 3 --override klamm.balance.disk.max.percent=100";

@@ -1,6 +1,6 @@
 //! `klamm cluster`
 
-use crate::cli::harness::{Dev, Shell};
+use crate::harness::{Dev, Shell};
 use crate::process::{Node, klamm};
 
 #[test]

@@ -1,6 +1,6 @@
 //! `klamm config check`
 
-use crate::cli::harness::Shell;
+use crate::harness::Shell;
 
 const VALID: &str = "\
 process.roles=broker,controller

@@ -8,7 +8,7 @@ use klamm_assembly::{Issued, Profile};
 use klamm_testing::timing::with_growing_limit;
 use serde_json::Value;
 
-use crate::cli::harness::{Dev, Shell};
+use crate::harness::{Dev, Shell};
 use crate::process::{Node, PATIENCE, free_port, klamm};
 
 /// The checks with this verdict, each as `name: evidence remedy`.

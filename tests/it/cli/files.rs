@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::harness::Dev;
 use super::transaction::open_transaction;
+use crate::harness::Dev;
 
 #[tokio::test]
 async fn copies_have_only_committed_records() {

@@ -8,7 +8,7 @@ use klamm_wire::JoinGroupRequest;
 use klamm_wire::join_group::JoinGroupRequestProtocol;
 use serde_json::json;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::PATIENCE;
 
 const SETTINGS: &str = "--override num.partitions=2 --override group.initial.rebalance.delay.ms=0";

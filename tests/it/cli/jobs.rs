@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::group::has_row;
 use super::queue::{member, queue, warnings};
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::cli::harness::{Dev, Ran};
+use crate::harness::{Dev, Ran};
 
 const RECORDS: &str = "--partition 0 --format '%o=%v '";
 

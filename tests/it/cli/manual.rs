@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::cli::harness::{Dev, Shell};
+use crate::harness::{Dev, Shell};
 
 /// The words that bash offers at the end of a line. `current` is the part that it would replace.
 fn offered(shell: &Shell, line: &str, current: &str) -> Vec<String> {

@@ -8,7 +8,6 @@ mod connector;
 mod doctor;
 mod files;
 mod group;
-pub mod harness;
 mod jobs;
 mod link;
 mod manual;

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::Value;
 
-use crate::cli::harness::{Dev, Ran, Shell};
+use crate::harness::{Dev, Ran, Shell};
 
 #[test]
 fn a_profile_keeps_its_secrets() {

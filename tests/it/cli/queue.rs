@@ -6,7 +6,7 @@ use klamm_client::{Acknowledgement, Bytes, Config, ConsumerRecord, ShareConsumer
 use serde_json::{Value, json};
 
 use super::group::has_row;
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::PATIENCE;
 
 /// A share group that begins at the start of a topic with this number of records.

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
-use crate::cli::harness::{Dev, Shell};
+use crate::harness::{Dev, Shell};
 use crate::process::Node;
 
 fn lines(shell: &Shell, arguments: &str) -> Vec<Value> {

@@ -7,7 +7,7 @@ use klamm_client_core::runtime::now_ms;
 use serde_json::{Value, json};
 
 use super::queue::{member, queue};
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 fn with_letters(dev: Dev) -> Dev {
     dev.ok("topic create dlq.mails -p 2 --config errors.deadletterqueue.group.enable=true");

@@ -1,6 +1,6 @@
 //! Imports and replays that fail halfway, and continue as their messages advise.
 
-use super::harness::Dev;
+use crate::harness::Dev;
 
 fn advice<'a>(stderr: &'a str, start: &str) -> &'a str {
     stderr.find(start).and_then(|at| stderr[at..].lines().next()).unwrap_or_else(|| panic!("{stderr}"))

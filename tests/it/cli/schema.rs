@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 fn trip(more: &str) -> String {
     format!(

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 const LOST_ID: &str = "BwcHBwcHBwcHBwcHBwcHBw";
 const RECORDS: &str = "--partition 0 --format '%o=%v '";

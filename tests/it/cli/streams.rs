@@ -7,7 +7,7 @@ use klamm_wire::{ApiKey, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResp
 use serde_json::json;
 
 use super::group::has_row;
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::PATIENCE;
 
 /// A heartbeat of the only member of `app`, which reads `orders`.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::{PATIENCE, free_port};
 
 const METADATA: &str = "__remote_log_metadata";

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 fn produce(dev: &Dev, topic: &str, lines: &str) {
     let mut producer = crate::process::klamm();
     producer.args(["kafka-console-producer", "--bootstrap-server", &dev.address, "--topic", topic]);
-    let ran = crate::cli::harness::Ran::of(&mut producer, lines.as_bytes());
+    let ran = crate::harness::Ran::of(&mut producer, lines.as_bytes());
     assert_eq!(ran.status, 0, "{ran:?}");
 }
 

@@ -7,7 +7,7 @@ use klamm_wire::ProduceRequest;
 use klamm_wire::produce::{PartitionProduceData, TopicProduceData};
 use serde_json::json;
 
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 /// A producer whose open transaction has one record in `orders`.
 pub async fn open_transaction(dev: &Dev, id: &str) -> KafkaProducer<(), ()> {

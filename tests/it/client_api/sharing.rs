@@ -10,7 +10,7 @@ use klamm_client_core::admin::share_groups::{describe_share_group, share_offsets
 use klamm_client_core::{Cluster, ClusterOptions};
 
 use super::{Broker, MOMENT, Patience, patiently};
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::PATIENCE;
 
 type Jobs = ShareConsumer<(), i32>;

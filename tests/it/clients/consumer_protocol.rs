@@ -9,13 +9,12 @@ use klamm_client_core::{Consumer, ConsumerOptions};
 use super::{
     cluster, cluster_with, counts, create, from_the_beginning, member_of, poll_until, shares, write_numbers,
 };
-use crate::process::{Node, klamm};
+use crate::process::{Node, dev_in};
 
 /// A node whose groups change quickly.
 pub fn quick() -> (tempfile::TempDir, Node) {
     let dir = tempfile::tempdir().expect("a folder");
-    let mut command = klamm();
-    command.args(["dev", "--port", "0", "--dir"]).arg(dir.path().join("data"));
+    let mut command = dev_in(dir.path().join("data"));
     for setting in [
         "group.consumer.min.heartbeat.interval.ms=100",
         "group.consumer.heartbeat.interval.ms=100",

@@ -1,8 +1,7 @@
 //! ACLs, users and quotas.
 
+use crate::harness::Dev;
 use serde_json::{Value, json};
-
-use crate::console::harness::Dev;
 
 fn on_topic(name: &str, pattern: &str, operations: &[&str]) -> Value {
     json!({"principals": ["app"], "resources": [{"type": "topic", "name": name, "pattern": pattern}], "operations": operations})
@@ -10,7 +9,7 @@ fn on_topic(name: &str, pattern: &str, operations: &[&str]) -> Value {
 
 #[test]
 fn acls_are_listed_checked_and_deleted_as_previewed() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let (admin, app) = (dev.api(), dev.api_of("app"));
     let shop = json!({"acls": on_topic("shop.", "prefixed", &["read", "write"])});
     assert!(app.get("/acls").fault(403)["remedy"].to_string().contains("describe on the cluster"));
@@ -38,7 +37,7 @@ fn acls_are_listed_checked_and_deleted_as_previewed() {
 
 #[test]
 fn a_user_sees_the_part_that_their_rights_allow() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let admin = dev.api();
     let created = admin.post("/users", json!({"name": "a/b", "password": "first secret"}));
     assert!(created.text().contains("klamm user create a/b -b ") && !created.text().contains("secret"));

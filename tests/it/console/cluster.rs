@@ -4,7 +4,9 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::console::harness::{Api, Dev, eventually};
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::eventually;
 
 /// One field of each item of a list.
 fn each(list: &Value, field: &str) -> Value {
@@ -26,14 +28,14 @@ fn overview_with(api: &Api, codes: &[&str]) -> Value {
 
 pub fn kill(dev: &Dev, id: i32) {
     let mut find = Command::new("pgrep");
-    find.arg("-f").arg(dev.file(&format!("{id}.properties")));
+    find.arg("-f").arg(dev.data_file(&format!("{id}.properties")));
     let pid = String::from_utf8(find.output().unwrap().stdout).unwrap();
     assert!(Command::new("kill").args(["-KILL", pid.trim()]).status().unwrap().success());
 }
 
 #[test]
 fn a_node_has_sampled_its_traffic_before_the_first_request() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     dev.tool(&["kafka-console-producer", "--topic", "orders"], &"record\n".repeat(50));
     let api = dev.api();
     let local = api.get("/local/history").ok();
@@ -68,7 +70,7 @@ fn a_node_has_sampled_its_traffic_before_the_first_request() {
 #[test]
 fn the_overview_follows_the_loss_of_a_node_and_of_the_quorum() {
     let quick = ["broker.session.timeout.ms=4000", "broker.heartbeat.interval.ms=500"];
-    let dev = Dev::start(&["--nodes", "3", "--override", quick[0], "--override", quick[1]]);
+    let dev = Dev::with_arguments(&["--nodes", "3", "--override", quick[0], "--override", quick[1]]);
     let api = dev.api();
     for (topic, min_isr) in [("lenient", "min.insync.replicas=2"), ("strict", "min.insync.replicas=3")] {
         dev.tool(
@@ -106,7 +108,7 @@ fn the_overview_follows_the_loss_of_a_node_and_of_the_quorum() {
 
 #[test]
 fn the_views_of_the_node_need_permissions_on_the_cluster() {
-    let dev = Dev::start(&["--secure", "--nodes", "2"]);
+    let dev = Dev::with("--secure --nodes 2");
     let app = dev.api_of("app");
     let figures = ["/cluster/history", "/local/history", "/local/activity", "/nodes/1/activity"];
     for target in figures.into_iter().chain(["/nodes/2/activity", "/local/logs"]) {

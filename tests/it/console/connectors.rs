@@ -6,8 +6,9 @@ use std::sync::mpsc::{self, Receiver};
 
 use serde_json::{Value, json};
 
-use crate::console::harness::{Api, Dev, eventually};
-use crate::process::refusal;
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::{eventually, refusal};
 
 /// Its name does not look like that of a secret; the plug-in declares it as a password.
 const PIN: &str = "4711-made-up";
@@ -116,7 +117,7 @@ fn reading_needs_describe_and_changing_needs_alter_and_workers_get_only_the_cons
     let (worker, file) = (Worker::start(), tempfile::NamedTempFile::new().expect("a file"));
     std::fs::write(&file, "connect.bearer.auth.token=of-the-console").expect("the file is written");
     let login = format!("klamm.console.connect.properties.file={}", file.path().display());
-    let dev = Dev::start(&["--secure", "--override", &worker.setting, "--override", &login]);
+    let dev = Dev::with_arguments(&["--secure", "--override", &worker.setting, "--override", &login]);
     let (admin, app) = (dev.api(), dev.api_of("app"));
     let (questions, changes) = (routes(&admin, false), routes(&admin, true));
     let grant = |operation: &str| {
@@ -154,7 +155,8 @@ fn reading_needs_describe_and_changing_needs_alter_and_workers_get_only_the_cons
 #[test]
 fn a_read_only_console_sends_no_settings_to_workers() {
     let worker = Worker::start();
-    let dev = Dev::start(&["--override", &worker.setting, "--override", "klamm.console.read.only=true"]);
+    let dev =
+        Dev::with_arguments(&["--override", &worker.setting, "--override", "klamm.console.read.only=true"]);
     let api = dev.api();
     for (method, target, body) in routes(&api, true) {
         let status = if body.is_null() { 200 } else { 403 };
@@ -169,7 +171,7 @@ fn a_read_only_console_sends_no_settings_to_workers() {
 #[test]
 fn pasted_text_is_read_and_a_hidden_value_is_never_stored() {
     let worker = Worker::start();
-    let dev = Dev::start(&["--override", &worker.setting]);
+    let dev = Dev::with_arguments(&["--override", &worker.setting]);
     let (api, text) = (dev.api(), format!("name=old\nconnector.class=Sink\npin={PIN}"));
     let created =
         api.post("/connectors", json!({"name": "new", "text": text, "initial_state": "paused"})).ok();
@@ -191,7 +193,7 @@ fn pasted_text_is_read_and_a_hidden_value_is_never_stored() {
 #[test]
 fn a_worker_that_does_not_respond_leaves_room_for_other_pages() {
     let (listener, setting) = listen();
-    let dev = Dev::start(&["--override", &setting]);
+    let dev = Dev::with_arguments(&["--override", &setting]);
     let api = dev.api();
     std::thread::scope(|scope| {
         for _ in 0..16 {
@@ -207,7 +209,7 @@ fn a_worker_that_does_not_respond_leaves_room_for_other_pages() {
 
 #[test]
 fn missing_and_wrong_settings_are_named() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     assert_eq!(dev.api().get("/session").ok()["has_connect"], false);
     assert!(dev.api().get("/connectors").fault(501)["remedy"].to_string().contains("console.connect.url"));
 

@@ -6,7 +6,8 @@ use klamm_client_core::TopicPartition;
 use klamm_client_core::admin::groups::alter_offsets;
 use serde_json::{Value, json};
 
-use crate::console::harness::{Dev, eventually};
+use crate::harness::Dev;
+use crate::process::eventually;
 
 /// Appends records to a topic with one partition.
 fn produce(dev: &Dev, topic: &str, count: usize) {
@@ -30,7 +31,7 @@ fn column(list: &Value, field: &str) -> Value {
 
 #[test]
 fn more_groups_than_fit_into_a_request_are_sorted_by_lag() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     produce(&dev, "orders", 600);
     produce(&dev, "refunds", 1000);
     let ids = Vec::from_iter((0..600).map(|n| format!("g{n}")));
@@ -48,7 +49,7 @@ fn more_groups_than_fit_into_a_request_are_sorted_by_lag() {
 
 #[test]
 fn any_id_can_be_described_reset_and_deleted() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let (api, long) = (dev.api(), "x".repeat(2000));
     produce(&dev, "t", 5);
     for (id, segment) in
@@ -71,7 +72,7 @@ fn any_id_can_be_described_reset_and_deleted() {
 
 #[test]
 fn a_reset_sets_what_was_previewed() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     produce(&dev, "t", 10);
     commit(&dev, &[("g", "t", 4)]);
@@ -94,7 +95,7 @@ fn a_reset_sets_what_was_previewed() {
 
 #[test]
 fn requests_are_the_samples_of_the_history() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     produce(&dev, "t", 100);
     commit(&dev, &[("g", "t", 0)]);
@@ -116,7 +117,7 @@ fn requests_are_the_samples_of_the_history() {
 
 #[test]
 fn a_user_sees_and_changes_only_what_the_acls_allow() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let allow = |operation, resource, name| {
         dev.tool(
             &[

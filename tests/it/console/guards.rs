@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use crate::harness::Dev;
 use serde_json::{Value, json};
-
-use crate::console::harness::Dev;
 
 #[test]
 fn pages_of_other_origins_can_use_no_route() {
-    let dev = Dev::start(&["--override", "klamm.console.host.names=https://proxy.example/"]);
+    let dev = Dev::with("--override klamm.console.host.names=https://proxy.example/");
     let api = dev.api();
     let foreign = [
         ("sec-fetch-site", "cross-site"),
@@ -36,7 +35,7 @@ fn pages_of_other_origins_can_use_no_route() {
 
 #[test]
 fn only_the_session_needs_no_login() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let api = dev.anonymous();
     let port = api.address.rsplit(':').next().expect("a port");
     let with_made_up_cookie = api.with("cookie", &format!("klamm-console-{port}={}", "0".repeat(64)));
@@ -55,7 +54,7 @@ fn only_the_session_needs_no_login() {
 
 #[test]
 fn a_read_only_console_allows_only_dry_runs() {
-    let dev = Dev::start(&["--override", "klamm.console.read.only=true"]);
+    let dev = Dev::with("--override klamm.console.read.only=true");
     let api = dev.api();
     assert_eq!(api.get("/session").ok()["read_only"], true);
     for operation in api.document().operations().filter(|it| it.method != "GET" && !it.is_public()) {
@@ -75,7 +74,7 @@ fn is_read_only(fault: &Value) -> bool {
 
 #[test]
 fn the_document_is_consistent() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let (document, mut ids) = (dev.api().document(), BTreeSet::new());
     for operation in document.operations() {
         let description = operation.description;
@@ -95,7 +94,7 @@ fn the_document_is_consistent() {
 
 #[test]
 fn pages_are_revalidated_and_confined() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api().with("sec-fetch-site", "cross-site");
     let index = api.raw("GET", "/", "");
     let policy = index.field("content-security-policy").expect("a policy");

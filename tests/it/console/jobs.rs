@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::console::harness::{Dev, eventually};
+use crate::harness::Dev;
+use crate::process::eventually;
 
 /// Grants `app` an operation on a resource such as `--topic mails`.
 fn allow(dev: &Dev, operation: &str, resource: &str) {
@@ -27,7 +28,7 @@ fn delayed(dev: &Dev, keys: &[&str]) {
 
 #[test]
 fn only_the_previewed_jobs_are_changed() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     delayed(&dev, &["a", "b", "a"]);
     assert_eq!(api.get("/groups/mailers").ok()["records"]["backlog"]["scheduled"], 3);
@@ -48,7 +49,7 @@ fn only_the_previewed_jobs_are_changed() {
 
 #[test]
 fn contents_and_changes_need_their_permissions() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let app = dev.api_of("app");
     delayed(&dev, &["secret"]);
     app.get("/groups/mailers/jobs").fault(403);
@@ -71,7 +72,7 @@ fn contents_and_changes_need_their_permissions() {
 
 #[test]
 fn a_redrive_needs_only_the_documented_permissions() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let app = dev.api_of("app");
     delayed(&dev, &["a"]);
     dev.api()

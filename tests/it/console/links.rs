@@ -2,11 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::console::harness::{Dev, eventually};
+use crate::harness::Dev;
+use crate::process::eventually;
 
 /// A source whose topic `orders` has two records, and its address.
 fn source() -> (Dev, String) {
-    let source = Dev::start(&[]);
+    let source = Dev::start();
     source.api().post("/topics", json!({"name": "orders"})).ok();
     source.tool(&["kafka-console-producer", "--topic", "orders"], "a\nb\n");
     let address = source.bootstrap.clone();
@@ -16,7 +17,7 @@ fn source() -> (Dev, String) {
 #[test]
 fn a_link_is_created_changed_verified_promoted_and_deleted() {
     let (_source, address) = source();
-    let target = Dev::start(&[]);
+    let target = Dev::start();
     let api = target.api();
     let link = json!({"name": "old", "options": {"from": [address], "topics": ["ord.*"]}});
     let tried = api.post("/links?dry_run=true", link.clone()).ok();
@@ -58,10 +59,10 @@ fn a_link_is_created_changed_verified_promoted_and_deleted() {
 
 #[test]
 fn the_properties_of_a_client_cannot_name_a_file_of_the_node() {
-    let source = Dev::start(&["--secure"]);
-    let target = Dev::start(&[]);
+    let source = Dev::with("--secure");
+    let target = Dev::start();
     let address = &source.bootstrap;
-    let with_path = std::fs::read_to_string(source.file("client.properties")).unwrap();
+    let with_path = std::fs::read_to_string(source.data_file("client.properties")).unwrap();
     let create = |client: String| {
         let link = json!({"name": "old", "options": {"from": [address], "topics": [".*"], "client": client}});
         target.api().post("/links?dry_run=true", link)
@@ -69,7 +70,7 @@ fn the_properties_of_a_client_cannot_name_a_file_of_the_node() {
     assert!(create(with_path.clone()).fault(400)["message"].as_str().unwrap().contains("a link cannot use"));
     let iam = create("security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM".to_owned());
     assert!(iam.fault(400)["message"].as_str().unwrap().contains("IAM login"));
-    let authority = std::fs::read_to_string(source.file("ca.pem")).unwrap().replace('\n', "\\n");
+    let authority = std::fs::read_to_string(source.data_file("ca.pem")).unwrap().replace('\n', "\\n");
     let mut lines = Vec::from_iter(
         with_path.lines().filter(|line| line.starts_with("sasl.") || line.starts_with("security.")),
     );

@@ -2,15 +2,16 @@
 
 use std::net::TcpListener;
 
-use crate::console::harness::{Api, Dev, eventually};
-use crate::process::{Node, free_port, klamm, refusal, refusal_of};
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::{Node, eventually, free_port, klamm, refusal, refusal_of};
 
 const DEV: [&str; 4] = ["dev", "--ephemeral", "--port", "0"];
 
 #[test]
 fn each_node_has_a_console_and_describes_its_port() {
     for (nodes, count) in [("1", 1), ("3", 3)] {
-        let dev = Dev::start(&["--nodes", nodes]);
+        let dev = Dev::with_arguments(&["--nodes", nodes]);
         assert_eq!(dev.consoles.len(), count);
         for (id, url) in (1..).zip(&dev.consoles) {
             let session = dev.api().at(url).get("/session").ok();
@@ -61,7 +62,7 @@ fn a_console_without_logins_is_a_choice_with_a_warning_and_changes_are_another()
 #[cfg(target_os = "linux")]
 #[test]
 fn a_console_without_logins_does_not_lend_its_address() {
-    let dev = Dev::start(&[
+    let dev = Dev::with_arguments(&[
         "--override",
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "--override",

@@ -7,7 +7,9 @@ use klamm_client_core::{Compression, CompressionType, Producer, ProducerOptions}
 use serde_json::{Value, json};
 
 use crate::console::cluster::kill;
-use crate::console::harness::{Api, Dev, eventually};
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::eventually;
 
 const EPOCH: i64 = 1_000_000_000_000;
 
@@ -65,7 +67,7 @@ fn numbers(api: &Api, query: &str) -> Vec<i64> {
 
 #[test]
 fn pages_have_no_gaps_or_repeats() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     create(&api, json!({"name": "t", "partitions": 3}));
     let compression = Compression::of(CompressionType::Lz4);
@@ -125,7 +127,7 @@ fn pages_have_no_gaps_or_repeats() {
 
 #[test]
 fn schemas_encode_and_decode_and_other_bytes_fall_back() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     create(&api, json!({"name": "t", "partitions": 1}));
     let avro = r#"{"type":"record","name":"A","fields":[{"name":"id","type":["null","long"]}]}"#;
@@ -165,7 +167,7 @@ fn schemas_encode_and_decode_and_other_bytes_fall_back() {
 
 #[test]
 fn a_tail_accounts_for_every_record_when_it_skips() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     create(&api, json!({"name": "t", "partitions": 3}));
     let cursor = api.events("/topics/t/tail").next().unwrap().1["cursor"].clone();
@@ -190,7 +192,7 @@ fn a_tail_accounts_for_every_record_when_it_skips() {
 
 #[test]
 fn a_dead_node_leaves_partial_pages_and_does_not_end_a_tail() {
-    let dev = Dev::start(&["--nodes", "3"]);
+    let dev = Dev::with("--nodes 3");
     let api = dev.api();
     create(&api, json!({"name": "t", "partitions": 3, "replication_factor": 1}));
     create(&api, json!({"name": "safe", "partitions": 3, "replication_factor": 3}));
@@ -219,7 +221,7 @@ fn a_dead_node_leaves_partial_pages_and_does_not_end_a_tail() {
 
 #[test]
 fn reading_and_writing_need_their_permissions() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let (admin, app) = (dev.api(), dev.api_of("app"));
     create(&admin, json!({"name": "t", "partitions": 1}));
     produce(&admin, "t", 0, "secret");
@@ -252,7 +254,7 @@ fn reading_and_writing_need_their_permissions() {
 
 #[test]
 fn a_failed_import_names_the_command_for_the_rest() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     api.post("/topics", json!({"name": "t", "partitions": 2, "config": {"max.message.bytes": "1000"}})).ok();
     let record = |partition, size| json!({"partition": partition, "value": "x".repeat(size)});

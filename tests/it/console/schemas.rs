@@ -1,12 +1,11 @@
 //! The subjects of the node's registry.
 
+use crate::harness::Dev;
 use serde_json::json;
-
-use crate::console::harness::Dev;
 
 #[test]
 fn the_registry_applies_the_rights_of_the_user() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let (admin, app) = (dev.api(), dev.api_of("app"));
     for (subject, text) in
         [("open-value", "\"int\""), ("open-value", "\"long\""), ("closed-value", "\"int\"")]
@@ -39,7 +38,7 @@ fn the_registry_applies_the_rights_of_the_user() {
 
 #[test]
 fn a_node_without_registry_and_authorizer_names_their_settings() {
-    let dev = Dev::start(&["--registry-port", "off"]);
+    let dev = Dev::with("--registry-port off");
     for (target, setting) in
         [("/schemas", "klamm.schema.registry.listeners"), ("/acls", "authorizer.class.name")]
     {

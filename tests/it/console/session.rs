@@ -3,7 +3,9 @@
 use klamm_base::base64;
 use serde_json::json;
 
-use crate::console::harness::{Api, Dev, eventually};
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::eventually;
 
 fn is_logged_in(api: &Api) -> bool {
     api.get("/session").ok()["logged_in"] == true
@@ -11,7 +13,7 @@ fn is_logged_in(api: &Api) -> bool {
 
 #[test]
 fn development_needs_no_login() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let session = dev.api().get("/session").ok();
     for (name, value) in [("logged_in", true), ("login_required", false), ("has_registry", true)] {
         assert_eq!(session[name], value, "{name}");
@@ -21,7 +23,7 @@ fn development_needs_no_login() {
 
 #[test]
 fn a_session_lasts_from_the_login_to_the_logout() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let api = dev.anonymous();
     assert_eq!(api.get("/session").ok()["methods"], json!(["password"]));
     api.post("/session", json!({"user": "app", "password": "wrong"})).fault(401);
@@ -39,7 +41,7 @@ fn a_session_lasts_from_the_login_to_the_logout() {
 
 #[test]
 fn a_session_ends_with_its_password() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let set_password = |password: &str| {
         let config = format!("SCRAM-SHA-256=[password={password}]");
         dev.tool(&["kafka-configs", "--alter", "--user", "ann:b", "--add-config", &config], "");
@@ -62,7 +64,7 @@ fn a_session_ends_with_its_password() {
 #[cfg(target_os = "linux")]
 #[test]
 fn the_console_does_not_lend_its_address_to_a_user() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let password = dev.password("app");
     let login = |api: &Api| api.post("/session", json!({"user": "app", "password": password}));
     let elsewhere = dev.anonymous().sent_from([127, 0, 0, 2].into());
@@ -92,7 +94,7 @@ fn tokens_and_plain_passwords_log_in() {
         ),
         "klamm.console.sasl.listener=users".to_owned(),
     ];
-    let dev = Dev::start(&Vec::from_iter(overrides.iter().flat_map(|it| ["--override", it])));
+    let dev = Dev::with_arguments(&Vec::from_iter(overrides.iter().flat_map(|it| ["--override", it])));
     let api = dev.anonymous();
     assert_eq!(api.get("/session").ok()["methods"], json!(["password", "token"]));
     assert!(is_logged_in(&dev.log_in("bob", "b")));

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::console::harness::{Api, Dev, eventually};
+use crate::console::harness::Api;
+use crate::harness::Dev;
+use crate::process::eventually;
 
 fn names(api: &Api, query: &str) -> Value {
     let list = api.get(&format!("/topics?{query}")).ok();
@@ -11,7 +13,7 @@ fn names(api: &Api, query: &str) -> Value {
 
 #[test]
 fn topics_are_searched_sorted_and_paged() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     for (name, partitions) in [("t10", 1), ("t9", 3), ("T2", 2), ("_t", 1)] {
         api.post("/topics", json!({"name": name, "partitions": partitions})).ok();
@@ -33,7 +35,7 @@ fn topics_are_searched_sorted_and_paged() {
 
 #[test]
 fn dry_runs_say_what_would_be_lost() {
-    let dev = Dev::start(&[]);
+    let dev = Dev::start();
     let api = dev.api();
     api.post("/topics", json!({"name": "orders"})).ok();
     dev.tool(&["kafka-console-producer", "--topic", "orders"], "a\nb\nc\n");
@@ -57,7 +59,7 @@ fn dry_runs_say_what_would_be_lost() {
 
 #[test]
 fn a_user_sees_and_changes_only_what_the_acls_allow() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let (admin, app) = (dev.api(), dev.api_of("app"));
     for name in ["orders", "salaries"] {
         admin.post("/topics", json!({"name": name})).ok();

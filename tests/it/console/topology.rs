@@ -11,8 +11,8 @@ use klamm_wire::streams_group_topology_description_update::{
 use klamm_wire::{ApiKey, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 use serde_json::{Value, json};
 
-use crate::console::harness::{Dev, eventually};
-use crate::process::PATIENCE;
+use crate::harness::Dev;
+use crate::process::{PATIENCE, eventually};
 
 /// The only member of `app`. Subtopology 0 repartitions `orders`, and subtopology 1 counts them.
 struct Member {
@@ -110,7 +110,7 @@ fn partitions(topology: &Value) -> Value {
 
 #[test]
 fn a_topology_has_its_topics_and_nodes_and_members_have_the_lag_of_their_stores() {
-    let dev = Dev::start(&["--override", "group.streams.initial.rebalance.delay.ms=0"]);
+    let dev = Dev::with("--override group.streams.initial.rebalance.delay.ms=0");
     let api = dev.api();
     api.get("/groups/app/topology").fault(404);
     let mut member = Member::join(&dev);
@@ -168,7 +168,7 @@ fn a_topology_has_its_topics_and_nodes_and_members_have_the_lag_of_their_stores(
 
 #[test]
 fn a_topology_needs_the_permission_to_describe_its_topics() {
-    let dev = Dev::start(&["--secure"]);
+    let dev = Dev::with("--secure");
     let allow = |resource: &str| {
         let command = format!("kafka-acls --add --allow-principal User:app --operation Describe {resource}");
         dev.tool(&Vec::from_iter(command.split(' ')), "");

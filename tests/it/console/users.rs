@@ -2,12 +2,13 @@
 
 use serde_json::json;
 
-use crate::console::harness::{Dev, eventually};
+use crate::harness::Dev;
+use crate::process::eventually;
 
 const TAIL: &str = "/topics/t/tail";
 
 fn with_topic(arguments: &[&str]) -> Dev {
-    let dev = Dev::start(arguments);
+    let dev = Dev::with_arguments(arguments);
     dev.api().post("/topics", json!({"name": "t"})).ok();
     eventually("the topic can be read", || dev.api().get("/topics/t/records").status == 200);
     dev

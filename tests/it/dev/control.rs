@@ -4,13 +4,13 @@ use std::net::TcpStream;
 
 use serde_json::json;
 
-use super::harness::{Dev, request};
+use super::harness::{TestCluster, request};
 
 const PARTITION: &str = "/topics/orders/partitions/0";
 
 #[test]
 fn a_leader_leaves_and_returns_in_each_way() {
-    let dev = Dev::test(&["--nodes", "3"]);
+    let dev = TestCluster::start(&["--nodes", "3"]);
     dev.post("/topics/orders");
     for (leave, state, come_back) in
         [("kill", "killed", "start"), ("stop", "stopped", "restart"), ("pause", "paused", "resume")]
@@ -32,7 +32,7 @@ fn a_leader_leaves_and_returns_in_each_way() {
 
 #[test]
 fn a_single_node_keeps_its_port_and_its_records() {
-    let dev = Dev::test(&[]);
+    let dev = TestCluster::start(&[]);
     dev.post("/topics/orders");
     dev.client("record produce orders tea");
     let steps = [
@@ -54,7 +54,7 @@ fn a_single_node_keeps_its_port_and_its_records() {
 
 #[test]
 fn a_cluster_returns_node_by_node_after_all_were_killed() {
-    let dev = Dev::test(&["--nodes", "3"]);
+    let dev = TestCluster::start(&["--nodes", "3"]);
     dev.post("/topics/orders");
     dev.client("record produce orders tea");
     for action in ["kill?wait=false", "start"] {
@@ -68,7 +68,7 @@ fn a_cluster_returns_node_by_node_after_all_were_killed() {
 
 #[test]
 fn a_leader_moves_to_a_node_without_a_replica() {
-    let dev = Dev::test(&["--nodes", "2"]);
+    let dev = TestCluster::start(&["--nodes", "2"]);
     dev.post("/topics/orders?partitions=1&replicas=1");
     dev.client("record produce orders tea");
     for id in [1, 2, 2] {
@@ -86,7 +86,7 @@ fn a_leader_moves_to_a_node_without_a_replica() {
 
 #[test]
 fn wrong_requests_are_explained_and_change_nothing() {
-    let dev = Dev::test(&[]);
+    let dev = TestCluster::start(&[]);
     for (method, path, expected, cause) in [
         ("POST", "/nodes/2/kill", 404, "the nodes are 1"),
         ("POST", "/nodes/1/crash", 404, "the actions are"),

@@ -2,27 +2,26 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::process::{PATIENCE, klamm, run};
+use crate::process::{klamm, run};
 
-pub struct Dev {
+pub struct TestCluster {
     pub process: Child,
     pub description: Value,
 }
 
-impl Dev {
-    pub fn test(flags: &[&str]) -> Dev {
-        Dev::start(klamm().args(["dev", "--test"]).args(flags))
+impl TestCluster {
+    pub fn start(flags: &[&str]) -> TestCluster {
+        TestCluster::spawn(klamm().args(["dev", "--test"]).args(flags))
     }
 
-    pub fn start(command: &mut Command) -> Dev {
+    pub fn spawn(command: &mut Command) -> TestCluster {
         let mut process = command.stdout(Stdio::piped()).spawn().expect("the program runs");
         let mut line = String::new();
         BufReader::new(process.stdout.take().expect("a pipe")).read_line(&mut line).expect("text");
-        Dev { process, description: serde_json::from_str(&line).expect(&line) }
+        TestCluster { process, description: serde_json::from_str(&line).expect(&line) }
     }
 
     pub fn field(&self, name: &str) -> &str {
@@ -47,6 +46,13 @@ impl Dev {
         serde_json::from_str(&text).expect("JSON")
     }
 
+    /// Runs one of Kafka's tools with this cluster. The words of `line` are separated by spaces.
+    pub fn tool(&self, line: &str) {
+        let servers = ["--bootstrap-server", self.field("bootstrap_servers")];
+        let output = klamm().args(line.split(' ')).args(servers).output().expect("the program runs");
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+
     /// Runs a command of `klamm` with this cluster, and returns its output.
     pub fn client(&self, line: &str) -> String {
         let words: Vec<&str> = line.split(' ').chain(["-b", self.field("bootstrap_servers")]).collect();
@@ -56,7 +62,7 @@ impl Dev {
     }
 }
 
-impl Drop for Dev {
+impl Drop for TestCluster {
     fn drop(&mut self) {
         if matches!(self.process.try_wait(), Ok(None)) {
             signal("TERM", &self.process.id().to_string());
@@ -76,12 +82,4 @@ pub fn request(method: &str, url: &str) -> (u16, String) {
 /// A negative `target` is a process group.
 pub fn signal(name: &str, target: &str) {
     assert!(Command::new("kill").args(["-s", name, "--", target]).status().expect("kill runs").success());
-}
-
-pub fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !holds() {
-        assert!(Instant::now() < end, "waited in vain until {what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }

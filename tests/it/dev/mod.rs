@@ -2,5 +2,5 @@
 
 mod control;
 mod ending;
-mod harness;
+pub mod harness;
 mod starting;

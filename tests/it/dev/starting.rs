@@ -6,12 +6,12 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use super::harness::{Dev, request};
+use super::harness::{TestCluster, request};
 use crate::process::{Client, Node, klamm, refusal, refusal_of, run};
 
 #[test]
 fn every_address_works_as_soon_as_it_is_printed() {
-    let dev = Dev::test(&["--nodes", "3"]);
+    let dev = TestCluster::start(&["--nodes", "3"]);
     for address in dev.field("bootstrap_servers").split(',') {
         let (host, port) = address.split_once(':').expect("a port");
         let brokers = Client::to(host, port.parse().expect("a number")).brokers();
@@ -33,7 +33,8 @@ fn every_address_works_as_soon_as_it_is_printed() {
 fn variables_for_other_programs_do_not_reach_a_test() {
     let mut command = klamm();
     command.args(["dev", "--test", "--secure", "--rest-port", "off"]).env("KAFKA_NODE_ID", "none");
-    let dev = Dev::start(command.env("KAFKA_OPTS", "-Djava.security.auth.login.config=/no/such/file"));
+    let dev =
+        TestCluster::spawn(command.env("KAFKA_OPTS", "-Djava.security.auth.login.config=/no/such/file"));
     assert!(dev.description["rest_url"].is_null());
     assert_eq!(dev.description["pid"], dev.process.id());
     dev.client(&format!("topic create orders --command-config {}", dev.field("client_properties")));
@@ -43,7 +44,7 @@ fn variables_for_other_programs_do_not_reach_a_test() {
 fn one_directory_serves_with_and_without_json() {
     let dir = TempDir::new().expect("a folder");
     let arguments = ["dev", "--json", "--port", "0", "--dir", dir.path().to_str().expect("text")];
-    let dev = Dev::start(klamm().args(arguments));
+    let dev = TestCluster::spawn(klamm().args(arguments));
     dev.post("/topics/orders");
     dev.post("/nodes/1/stop");
     assert!(refusal(&arguments).contains("already running"));
@@ -59,7 +60,7 @@ fn one_directory_serves_with_and_without_json() {
 fn a_single_node_leaves_the_settings_of_a_cluster_alone() {
     let dir = TempDir::new().expect("a folder");
     let path = dir.path().to_str().expect("text");
-    drop(Dev::test(&["--nodes", "3", "--dir", path]));
+    drop(TestCluster::start(&["--nodes", "3", "--dir", path]));
     let settings = || fs::read_to_string(dir.path().join("1.properties")).expect("text");
     let before = settings();
     assert!(refusal(&["dev", "--test", "--dir", path]).contains("several nodes"));

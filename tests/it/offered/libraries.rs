@@ -9,7 +9,8 @@ use klamm_streams::{Builder, Streams, Topic, Topology};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use super::Dev;
+use super::start;
+use crate::dev::harness::TestCluster;
 
 /// The folders whose strings may be names of the client's settings.
 const CLIENT_SETTINGS: [&str; 4] = [
@@ -68,7 +69,7 @@ fn the_metrics_of_the_client() {
     let dev = with_one_record();
     let runtime = runtime();
     let _context = runtime.enter();
-    let config = Config::new(dev.address("bootstrap_servers"));
+    let config = Config::new(dev.field("bootstrap_servers"));
     let admin = Admin::new(&config).expect("valid");
     let producer = KafkaProducer::<str, str>::new(&config).expect("valid");
     let config = config.set("group.id", "g").set("auto.offset.reset", "earliest");
@@ -96,9 +97,9 @@ fn the_metrics_of_the_client() {
 #[test]
 fn the_metrics_and_routes_of_streams() {
     let dev = with_one_record();
-    dev.run("kafka-topics --create --topic output");
+    dev.tool("kafka-topics --create --topic output");
     let state = TempDir::new().expect("a folder");
-    let config = Config::new(dev.address("bootstrap_servers"))
+    let config = Config::new(dev.field("bootstrap_servers"))
         .set("application.id", "offered")
         .set("group.protocol", "none")
         .set("state.dir", state.path().display())
@@ -123,10 +124,10 @@ fn the_metrics_and_routes_of_streams() {
     runtime.block_on(streams.close()).expect("the end");
 }
 
-fn with_one_record() -> Dev {
-    let dev = Dev::start(&[]);
-    dev.run("kafka-topics --create --topic input");
-    dev.run("kafka-verifiable-producer --topic input --max-messages 1 --repeating-keys 1");
+fn with_one_record() -> TestCluster {
+    let (dev, _) = start(&[]);
+    dev.tool("kafka-topics --create --topic input");
+    dev.tool("kafka-verifiable-producer --topic input --max-messages 1 --repeating-keys 1");
     dev
 }
 

@@ -3,7 +3,7 @@
 use klamm_offered::{Entries, List, http, metrics, source};
 use tempfile::TempDir;
 
-use super::Dev;
+use super::start;
 use crate::process::{Client, Node};
 
 /// Commands after which a node has the metrics of topics, tiered storage, groups and quotas.
@@ -32,10 +32,10 @@ fn the_versions_of_kafkas_apis() {
 
 #[test]
 fn the_metrics_of_a_node() {
-    let dev = Dev::start(&["--tiered"]);
-    ACTIVITY.into_iter().for_each(|line| dev.run(line));
+    let (dev, http_url) = start(&["--tiered"]);
+    ACTIVITY.into_iter().for_each(|line| dev.tool(line));
     let in_source = source::strings_with_prefixes("crates/broker/server/src/metrics", &["kafka_", "klamm_"]);
-    let url = format!("{}/metrics?dialect=a,d,e", dev.http_url);
+    let url = format!("{http_url}/metrics?dialect=a,d,e");
     metrics::check("metrics/node", &in_source, needs_linux, || http::get(&url));
 }
 

@@ -4,20 +4,20 @@ use klamm_offered::routes::Service;
 use klamm_offered::{Entries, List, http, source};
 use serde_json::Value;
 
-use super::Dev;
+use super::start;
 
 #[test]
 fn the_routes_of_the_console() {
-    let dev = Dev::start(&[]);
-    let mut offered = described(&format!("{}/api/v1/openapi.json", dev.address("console_url")));
+    let (dev, _) = start(&[]);
+    let mut offered = described(&format!("{}/api/v1/openapi.json", dev.field("console_url")));
     offered.insert("GET /api/v1/openapi.json".to_owned());
     List::read("routes/console").check(&offered);
 }
 
 #[test]
 fn the_routes_of_the_rest_api() {
-    let dev = Dev::start(&[]);
-    let url = dev.address("rest_url");
+    let (dev, _) = start(&[]);
+    let url = dev.field("rest_url");
     let mut offered = described(&format!("{url}/openapi.json"));
     // The service answers a few paths before it looks at its table.
     let router = "crates/services/rest/src/service.rs";
@@ -30,9 +30,9 @@ fn the_routes_of_the_rest_api() {
 
 #[test]
 fn the_routes_of_the_registry() {
-    let dev = Dev::start(&[]);
+    let (dev, _) = start(&[]);
     let service = Service {
-        url: dev.address("registry_url"),
+        url: dev.field("registry_url"),
         router: "crates/services/registry/src/api/route.rs",
         is_unknown_path: |response| response.body.contains("HTTP 404 Not Found"),
     };
@@ -41,17 +41,17 @@ fn the_routes_of_the_registry() {
 
 #[test]
 fn the_routes_of_metrics_and_health() {
-    let dev = Dev::start(&[]);
+    let (_dev, http_url) = start(&[]);
     let router = "crates/services/assembly/src/http/page.rs";
-    Service { url: &dev.http_url, router, is_unknown_path: |response| response.status == 404 }
+    Service { url: &http_url, router, is_unknown_path: |response| response.status == 404 }
         .check("routes/node");
 }
 
 #[test]
 fn the_routes_that_control_a_test_cluster() {
-    let dev = Dev::start(&[]);
+    let (dev, _) = start(&[]);
     let service = Service {
-        url: dev.address("control_url"),
+        url: dev.field("control_url"),
         router: "crates/services/assembly/src/supervision/control.rs",
         is_unknown_path: |response| response.body.contains("there is no route"),
     };

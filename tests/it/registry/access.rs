@@ -3,9 +3,9 @@
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::support::{Api, registry, wait_until};
-use crate::cli::harness::Shell;
-use crate::process::{Node, klamm, refusal};
+use super::support::{Api, registry};
+use crate::harness::Shell;
+use crate::process::{Node, dev_in, eventually, refusal};
 
 const JAAS: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_app="b";"#;
 /// `admin:a`, `app:b` and `admin:b`
@@ -25,7 +25,7 @@ fn secured(dir: &TempDir, more: &[&str]) -> Node {
         "super.users=User:admin;User:ANONYMOUS",
     ];
     let overrides = settings.iter().chain(more).flat_map(|setting| ["--override", setting]);
-    Node::start(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(overrides))
+    Node::start(dev_in(dir.path()).args(overrides))
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn wildcards_do_not_include_the_group_and_the_topic_of_the_registry_or_the_impor
         Shell::new().run(&format!("--brokers localhost:{} {login} {line}", broker.port))
     };
     assert_eq!(run("admin", "a", "acl create --principal app --operation all --topic * --group *").status, 0);
-    wait_until("the ACLs apply", || run("app", "b", "topic create own").status == 0);
+    eventually("the ACLs apply", || run("app", "b", "topic create own").status == 0);
     for line in ["record consume _schemas", "record produce _schemas x", "group delete schema-registry --yes"]
     {
         let ran = run("app", "b", line);

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::support::{Api, registry, tool, wait_until};
-use crate::process::{Node, klamm, run};
+use super::support::{Api, registry, tool};
+use crate::process::{Node, dev_in, eventually, run};
 
 /// A node of `klamm dev` with its registry.
 struct Cluster {
@@ -21,7 +21,7 @@ enum Way {
 
 impl Cluster {
     fn start(dir: TempDir, words: &[&str]) -> Cluster {
-        let mut node = Node::start(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(words));
+        let mut node = Node::start(dev_in(dir.path()).args(words));
         Cluster { api: Api::of(&mut node), node, dir }
     }
 
@@ -81,7 +81,7 @@ fn contents(api: &Api) -> [(u16, Value); 5] {
 }
 
 fn wait_for_copy(source: &Cluster, api: &Api) {
-    wait_until("the registries are equal", || contents(api) == contents(&source.api));
+    eventually("the registries are equal", || contents(api) == contents(&source.api));
 }
 
 /// The target's registry runs before the link exists.
@@ -180,7 +180,7 @@ fn another_schema_for_a_version_stops_the_copy_until_a_resync() {
     assert_eq!(source.api.register("gone"), 5);
     tool(&target.node, "link resume old");
     let describe = format!("link describe old --bootstrap-server localhost:{}", target.node.port);
-    wait_until("the link reports the difference", || outcome(&describe).1.contains("id 5 instead of 3"));
+    eventually("the link reports the difference", || outcome(&describe).1.contains("id 5 instead of 3"));
     assert_eq!(target.api.call("GET", "/schemas/ids/3", "").0, 200);
     tool(&target.node, "link resync old _schemas --yes");
     wait_for_copy(&source, &target.api);

@@ -5,11 +5,11 @@ use std::net::TcpListener;
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::support::{Api, registry_command, tool, wait_until};
-use crate::process::{Node, klamm, refusal, refusal_of};
+use super::support::{Api, registry_command, tool};
+use crate::process::{Node, dev_in, eventually, klamm, refusal, refusal_of};
 
 fn dev(dir: &TempDir, words: &[&str]) -> (Node, Api) {
-    let mut node = Node::start(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(words));
+    let mut node = Node::start(dev_in(dir.path()).args(words));
     let api = Api::of(&mut node);
     (node, api)
 }
@@ -45,7 +45,7 @@ fn a_topic_that_would_lose_schemas_is_refused_until_it_is_repaired() {
     assert!(body["message"].as_str().is_some_and(|message| message.contains(remedy)), "{body}");
     assert!(refusal_of(&mut registry_command(&node, &[])).contains(remedy));
     tool(&node, &format!("kafka-configs {remedy}"));
-    wait_until("the registry accepts the topic", || api.try_register("a").0 == 200);
+    eventually("the registry accepts the topic", || api.try_register("a").0 == 200);
 }
 
 /// The values of the first records of the topic, when it has that many.
@@ -77,7 +77,7 @@ fn a_deleted_topic_is_created_again_and_its_ids_stay_taken() {
     let (node, api) = dev(&dir, &[]);
     api.register("a");
     tool(&node, "topic delete _schemas --yes");
-    wait_until("the registry is empty", || api.call("GET", "/subjects", "") == (200, json!([])));
+    eventually("the registry is empty", || api.call("GET", "/subjects", "") == (200, json!([])));
     // A NOOP comes first.
     assert!(first_values(&node, 2).contains(r#"{"subject":"__highest_schema_id","version":1}"#));
     drop(node);
@@ -125,7 +125,7 @@ fn writing_continues_after_compaction_has_removed_batches_of_a_forgotten_produce
     tool(&node, &format!("kafka-topics --create --topic _schemas {configs} --config compression.type=zstd"));
     api.register("a");
     let mut changes = 0;
-    wait_until("the topic is compacted", || {
+    eventually("the topic is compacted", || {
         assert_eq!(
             api.call(
                 "PUT",

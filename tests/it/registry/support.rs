@@ -2,11 +2,10 @@
 
 use std::io::{Read, Write};
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::process::{Client, Node, PATIENCE, klamm, run};
+use crate::process::{Client, Node, klamm, run};
 
 /// A client of one registry.
 #[derive(Clone)]
@@ -81,12 +80,4 @@ pub fn tool(broker: &Node, line: &str) -> String {
     let output = run(&line.split(' ').chain(["--bootstrap-server", &address]).collect::<Vec<_>>());
     assert!(output.status.success(), "{line}: {output:?}");
     String::from_utf8(output.stdout).expect("text")
-}
-
-pub fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !holds() {
-        assert!(Instant::now() < end, "not in time: {what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::harness::{Api, Queue, eventually, receipts, start};
+use super::harness::{Api, Queue, receipts, start};
 use crate::cluster::kill;
-use crate::process::{Node, klamm};
+use crate::process::{Node, dev_in, eventually};
 
 #[test]
 fn any_node_takes_a_receipt_also_after_its_leader_is_killed() {
@@ -16,7 +16,7 @@ fn any_node_takes_a_receipt_also_after_its_leader_is_killed() {
     let jobs = third.take(30, json!({"lock_ms": 3_600_000}));
     let (even, odd): (Vec<&Value>, _) = jobs.iter().partition(|job| job["offset"].as_i64().unwrap() % 2 == 0);
     second.ok("acknowledge", receipts(even));
-    kill(&dev.file(""), 3);
+    kill(&dev.data_file(""), 3);
     eventually("the locks have moved", || queue.post("extend", receipts(odd.clone())).0 == 200);
     assert!(second.receive(json!({"max_jobs": 30})).is_empty());
     queue.ok("release", receipts(odd.clone()));
@@ -29,7 +29,7 @@ fn any_node_takes_a_receipt_also_after_its_leader_is_killed() {
 fn a_receipt_outlasts_a_restart_but_is_foreign_in_another_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let run = || {
-        let mut node = Node::spawn(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()));
+        let mut node = Node::spawn(&mut dev_in(dir.path()));
         let line = node.line_with("records and queues on ");
         (node, Api::new(line.rsplit(' ').next().unwrap(), None))
     };

@@ -2,14 +2,15 @@
 
 use serde_json::{Value, json};
 
-pub use crate::console::harness::{Api, Dev, eventually};
+pub use crate::console::harness::Api;
+use crate::harness::Dev;
 
 /// The longest wait of a `receive` that is expected to get a job.
 pub const WAIT_MS: u32 = 20_000;
 
 /// Starts nodes, and returns a client with all rights for each.
 pub fn start(arguments: &[&str]) -> (Dev, Vec<Api>) {
-    let mut dev = Dev::start(arguments);
+    let mut dev = Dev::with_arguments(arguments);
     let line = dev.node.line_with("records and queues on ");
     let apis = line.split(' ').filter(|word| word.contains("://")).map(|url| dev.api().at(url)).collect();
     (dev, apis)

@@ -3,8 +3,8 @@
 use klamm_client_core::runtime::now_ms;
 use serde_json::{Value, json};
 
-use super::harness::{Queue, ask, eventually, receipts, start};
-use crate::process::klamm;
+use super::harness::{Queue, ask, receipts, start};
+use crate::process::{eventually, klamm};
 
 #[test]
 fn a_job_is_released_extended_acknowledged_or_rejected() {

@@ -5,8 +5,9 @@ use std::net::Ipv4Addr;
 use klamm_base::base64;
 use serde_json::json;
 
-use super::harness::{Dev, Queue, ask, eventually, receipts, start};
-use crate::process::refusal;
+use super::harness::{Queue, ask, receipts, start};
+use crate::harness::Dev;
+use crate::process::{eventually, refusal};
 
 fn allow(dev: &Dev, rule: &str) {
     let words = ["kafka-acls", "--add", "--allow-principal", "User:app"].into_iter().chain(rule.split(' '));

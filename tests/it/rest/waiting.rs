@@ -6,8 +6,8 @@ use std::net::{Shutdown, TcpStream};
 
 use serde_json::{Value, json};
 
-use super::harness::{Queue, eventually, receipts, start};
-use crate::process::PATIENCE;
+use super::harness::{Queue, receipts, start};
+use crate::process::{PATIENCE, eventually};
 
 /// The text of a `receive` that waits as long as it may.
 fn long_poll(queue: &Queue, version: &str) -> String {

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::shell;
 use super::worker::{NO_RESPONSE, Worker};
-use crate::cli::harness::{Ran, Shell};
+use crate::harness::{Ran, Shell};
 use crate::process::free_port;
 
 const PAUSE: &str = "PUT /connectors/in/pause";

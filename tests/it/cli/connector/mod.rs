@@ -6,7 +6,7 @@ mod questions;
 mod repairs;
 mod worker;
 
-use crate::cli::harness::Shell;
+use crate::harness::Shell;
 use crate::process::free_port;
 
 /// A user of these workers, whose brokers are down.

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::worker::{Worker, recorded};
 use super::{row, shell};
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 
 #[test]
 fn states_and_errors_are_shown_without_brokers() {

@@ -5,7 +5,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use super::{SECRET, cluster, committed, has, records, restore_line, wait_for_backup};
-use crate::cli::harness::Shell;
+use crate::harness::Shell;
 
 const PASSWORD: &str = "the-password-of-ann";
 

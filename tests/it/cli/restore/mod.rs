@@ -9,14 +9,14 @@ mod second_run;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use klamm_client::{Config, KafkaProducer, ProducerRecord};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::cli::harness::Dev;
-use crate::process::PATIENCE;
+use crate::harness::Dev;
+use crate::process::eventually;
 
 const SECRET: &str = "a-secret-of-the-backup-that-is-long-enough";
 
@@ -73,14 +73,6 @@ fn files(path: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 
 fn has(store: &Path, text: &str) -> bool {
     files(store).values().any(|content| String::from_utf8_lossy(content).contains(text))
-}
-
-fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !condition() {
-        assert!(Instant::now() < end, "timed out before {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }
 
 /// Waits until the files of a store have this text.

@@ -4,7 +4,7 @@ use klamm_client::{Acknowledgement, Config, ShareConsumer};
 use tempfile::TempDir;
 
 use super::{cluster, restore_line, wait_for_backup};
-use crate::cli::harness::Dev;
+use crate::harness::Dev;
 use crate::process::PATIENCE;
 
 /// Finishes one job of the group `mailers`, and returns it.

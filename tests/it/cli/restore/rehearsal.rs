@@ -2,9 +2,9 @@
 
 use tempfile::TempDir;
 
-use super::{SECRET, cluster, eventually, files, tiered_orders, wait_for_backup};
-use crate::cli::harness::{Ran, Shell};
-use crate::process::Node;
+use super::{SECRET, cluster, files, tiered_orders, wait_for_backup};
+use crate::harness::{Ran, Shell};
+use crate::process::{Node, eventually};
 
 #[test]
 fn a_rehearsal_beside_the_owner_serves_its_topics_and_changes_no_file() {

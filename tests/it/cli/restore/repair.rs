@@ -5,8 +5,9 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use super::{cluster_on, eventually, files, has, tiered_orders, wait_for, wait_for_backup};
-use crate::cli::harness::Dev;
+use super::{cluster_on, files, has, tiered_orders, wait_for, wait_for_backup};
+use crate::harness::Dev;
+use crate::process::eventually;
 
 fn restore(dev: &Dev, store: &Path, options: &str) {
     dev.ok(&format!("{} --yes {options}", super::restore_line(dev, store)));

@@ -7,7 +7,7 @@ use klamm_client::admin::{
 };
 use klamm_client::{Admin, KafkaProducer, Offset, ProducerRecord};
 
-use super::support::Dev;
+use super::support::Administered;
 use crate::client_api::cancellation::{at_every_point, until};
 use crate::client_api::patiently;
 
@@ -16,7 +16,7 @@ const DIRECTORY: &str = "bm8tc3VjaC1kaXJlY3RvcQ";
 
 #[tokio::test]
 async fn the_client_works_after_any_cancelled_call() -> klamm_client::Result<()> {
-    let dev = Dev::start();
+    let dev = Administered::start();
     let at = &dev.partition("t").await?;
     KafkaProducer::<(), ()>::new(&dev.config)?.send(ProducerRecord::new("t")).await?;
     let producer = &dev.admin.describe_producers(at).await?[0];

@@ -7,12 +7,12 @@ use klamm_client::{
     CommittedOffset, ErrorKind, KafkaConsumer, KafkaProducer, ProducerRecord, Result, TopicPartition,
 };
 
-use super::support::{Dev, refused, spawned, until};
+use super::support::{Administered, refused, spawned, until};
 
 #[tokio::test]
 async fn groups_with_their_members_and_offsets() -> Result<()> {
     spawned(async {
-        let dev = Dev::start();
+        let dev = Administered::start();
         let partition = dev.partition("t").await?;
         KafkaProducer::<str, str>::new(&dev.config)?.send(ProducerRecord::new("t").value("v")).await?;
         change_offsets(&dev, &partition).await?;
@@ -27,7 +27,7 @@ async fn groups_with_their_members_and_offsets() -> Result<()> {
     .await
 }
 
-async fn change_offsets(dev: &Dev, partition: &TopicPartition) -> Result<()> {
+async fn change_offsets(dev: &Administered, partition: &TopicPartition) -> Result<()> {
     let admin = &dev.admin;
     assert_eq!(
         refused(admin.describe_group("g").await, "GROUP_ID_NOT_FOUND", "group g").kind(),
@@ -51,7 +51,7 @@ async fn change_offsets(dev: &Dev, partition: &TopicPartition) -> Result<()> {
 }
 
 /// A static member, which stays in its group when it is closed. The group is named after its protocol.
-async fn member(dev: &Dev, group: &str) -> Result<KafkaConsumer<String, String>> {
+async fn member(dev: &Administered, group: &str) -> Result<KafkaConsumer<String, String>> {
     let config =
         dev.config.clone().set("group.id", group).set("group.protocol", group).set("client.id", "reader");
     let config = config
@@ -64,7 +64,12 @@ async fn member(dev: &Dev, group: &str) -> Result<KafkaConsumer<String, String>>
     Ok(consumer)
 }
 
-async fn describe(dev: &Dev, id: &str, group_type: GroupType, partition: &TopicPartition) -> Result<()> {
+async fn describe(
+    dev: &Administered,
+    id: &str,
+    group_type: GroupType,
+    partition: &TopicPartition,
+) -> Result<()> {
     let admin = &dev.admin;
     let group = until(|| admin.describe_group(id), |group| group.state == GroupState::Stable).await;
     assert_eq!((group.group_type, group.coordinator.id, group.members.len()), (group_type, 1, 1));
@@ -97,7 +102,7 @@ async fn describe(dev: &Dev, id: &str, group_type: GroupType, partition: &TopicP
     Ok(())
 }
 
-async fn remove_members(dev: &Dev, id: &str) -> Result<()> {
+async fn remove_members(dev: &Administered, id: &str) -> Result<()> {
     let admin = &dev.admin;
     for result in
         [admin.remove_static_member(id, "other").await, admin.remove_group_member(id, "other").await]

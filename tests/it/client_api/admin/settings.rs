@@ -8,12 +8,12 @@ use klamm_client::admin::{
 };
 use klamm_client::{Admin, ErrorKind, Result};
 
-use super::support::{Dev, refused, spawned, until};
+use super::support::{Administered, refused, spawned, until};
 
 #[tokio::test]
 async fn settings_quotas_and_features() -> Result<()> {
     spawned(async {
-        let dev = Dev::start();
+        let dev = Administered::start();
         configure_a_topic(&dev).await?;
         configure_other_resources(&dev.admin).await?;
         set_quotas(&dev).await?;
@@ -37,7 +37,7 @@ async fn source_of(admin: &Admin, resource: &ConfigResource, name: &str, value: 
     entry.await.expect("found").source
 }
 
-async fn configure_a_topic(dev: &Dev) -> Result<()> {
+async fn configure_a_topic(dev: &Administered) -> Result<()> {
     let (admin, topic) = (&dev.admin, &ConfigResource::topic("t"));
     let error = refused(admin.describe_configs(topic).await, "UNKNOWN_TOPIC_OR_PARTITION", "topic t");
     assert_eq!(error.topic(), Some("t"));
@@ -99,7 +99,7 @@ async fn configure_other_resources(admin: &Admin) -> Result<()> {
     Ok(())
 }
 
-async fn set_quotas(dev: &Dev) -> Result<()> {
+async fn set_quotas(dev: &Administered) -> Result<()> {
     let admin = &dev.admin;
     let (alice, importer) =
         (QuotaEntity::user("alice"), QuotaEntity::user("alice").and_client_id("importer"));

@@ -6,44 +6,32 @@ use std::time::{Duration, Instant};
 
 use klamm_client::admin::{NewTopic, OffsetSpec};
 use klamm_client::{Admin, Config, Error, Result, TopicPartition};
-use tempfile::TempDir;
 
-use crate::process::{Node, PATIENCE, klamm, run};
+use crate::harness::Dev;
+use crate::process::{PATIENCE, run};
 
-/// `klamm dev`
-pub struct Dev {
+/// `klamm dev` with an admin client.
+pub struct Administered {
     pub admin: Admin,
     pub config: Config,
-    servers: String,
     /// The mutex lets tasks share it.
-    _node: Mutex<Node>,
-    _dir: TempDir,
+    dev: Mutex<Dev>,
 }
 
-impl Dev {
-    pub fn start() -> Dev {
-        let dir = TempDir::new().expect("a folder");
-        let mut command = klamm();
-        command.args(["dev", "--port", "0", "--dir"]).arg(dir.path());
-        for setting in ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1"] {
-            command.args(["--override", setting]);
-        }
-        let node = Node::start(&mut command);
-        let servers = format!("localhost:{}", node.port);
-        let config = Config::new(&servers);
-        Dev {
-            admin: Admin::new(&config).expect("valid"),
-            config,
-            servers,
-            _node: Mutex::new(node),
-            _dir: dir,
-        }
+impl Administered {
+    pub fn start() -> Administered {
+        let dev = Dev::with(
+            "--override offsets.topic.num.partitions=1 --override transaction.state.log.num.partitions=1",
+        );
+        let config = Config::new(&dev.address);
+        Administered { admin: Admin::new(&config).expect("valid"), config, dev: Mutex::new(dev) }
     }
 
     /// The output of a tool for this node.
     pub fn tool(&self, line: &str) -> String {
         let (name, arguments) = line.split_once(' ').expect("arguments");
-        tool(&format!("{name} --bootstrap-server {} {arguments}", self.servers))
+        let address = self.dev.lock().expect("no panic").address.clone();
+        tool(&format!("{name} --bootstrap-server {address} {arguments}"))
     }
 
     /// Creates a topic with one partition, and waits for its leader.

@@ -3,12 +3,12 @@
 use klamm_client::admin::{NewPartitions, NewTopic, OffsetSpec};
 use klamm_client::{Admin, ErrorKind, KafkaProducer, Offset, ProducerRecord, Result, TopicPartition};
 
-use super::support::{Dev, refused, spawned, until};
+use super::support::{Administered, refused, spawned, until};
 
 #[tokio::test]
 async fn topics_and_their_offsets() -> Result<()> {
     spawned(async {
-        let dev = Dev::start();
+        let dev = Administered::start();
         create(&dev).await?;
         refuse_invalid_topics(&dev.admin).await;
         enlarge_and_delete(&dev.admin).await?;
@@ -19,7 +19,7 @@ async fn topics_and_their_offsets() -> Result<()> {
     .await
 }
 
-async fn create(dev: &Dev) -> Result<()> {
+async fn create(dev: &Administered) -> Result<()> {
     let admin = &dev.admin;
     let checked = admin.create_topic(NewTopic::new("checked").partitions(2).validate_only()).await?;
     assert_eq!((checked.id, checked.partitions), (None, Some(2)));
@@ -71,7 +71,7 @@ async fn enlarge_and_delete(admin: &Admin) -> Result<()> {
     Ok(())
 }
 
-async fn look_up_offsets(dev: &Dev) -> Result<TopicPartition> {
+async fn look_up_offsets(dev: &Administered) -> Result<TopicPartition> {
     dev.admin.create_topic(NewTopic::new("times").partitions(1).config("retention.ms", -1)).await?;
     let partition = TopicPartition::new("times", 0);
     let empty = dev.admin.list_offset(&partition, OffsetSpec::MaxTimestamp).await?;
@@ -114,7 +114,7 @@ async fn delete_records(admin: &Admin, partition: &TopicPartition) -> Result<()>
     Ok(())
 }
 
-async fn fail_separately(dev: &Dev, partition: TopicPartition) -> Result<()> {
+async fn fail_separately(dev: &Administered, partition: TopicPartition) -> Result<()> {
     let invalid = TopicPartition::new("u u", 0);
     let results = dev.admin.list_offsets([partition.clone(), invalid], OffsetSpec::Timestamp(0)).await;
     refused(results.clone().all(), "INVALID_TOPIC_EXCEPTION", "u u-0");

@@ -5,12 +5,12 @@ use std::time::Duration;
 use klamm_client::admin::{OffsetSpec, TransactionFilter, TransactionState};
 use klamm_client::{Admin, ErrorKind, KafkaProducer, ProducerRecord, Result, TopicPartition};
 
-use super::support::{Dev, refused, spawned, until};
+use super::support::{Administered, refused, spawned, until};
 
 #[tokio::test]
 async fn transactions_are_described_fenced_and_aborted() -> Result<()> {
     spawned(async {
-        let dev = Dev::start();
+        let dev = Administered::start();
         let (admin, partition) = (&dev.admin, dev.partition("t").await?);
         refused(admin.describe_transaction("first").await, "TRANSACTIONAL_ID_NOT_FOUND", "first");
         let (mut first, _second) = (open(&dev, "first").await?, open(&dev, "second").await?);
@@ -24,7 +24,7 @@ async fn transactions_are_described_fenced_and_aborted() -> Result<()> {
     .await
 }
 
-async fn open(dev: &Dev, id: &str) -> Result<KafkaProducer<str, str>> {
+async fn open(dev: &Administered, id: &str) -> Result<KafkaProducer<str, str>> {
     let config = dev.config.clone().set("transactional.id", id).set("transaction.timeout.ms", 600_000);
     let mut producer = KafkaProducer::new(&config)?;
     producer.init_transactions().await?;
@@ -33,7 +33,7 @@ async fn open(dev: &Dev, id: &str) -> Result<KafkaProducer<str, str>> {
     Ok(producer)
 }
 
-async fn describe(dev: &Dev, partition: &TopicPartition) -> Result<i64> {
+async fn describe(dev: &Administered, partition: &TopicPartition) -> Result<i64> {
     let first = dev.admin.describe_transaction("first").await?;
     assert_eq!(
         (first.state, first.timeout, first.coordinator.id),

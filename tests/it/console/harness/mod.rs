@@ -1,7 +1,7 @@
-//! Runs `klamm dev`, and sends requests to its console.
+//! Sends requests to the console of `klamm dev`.
 //!
 //! ```ignore
-//! let dev = Dev::start(&[]); // or with "--secure", "--nodes", "--override"
+//! let dev = Dev::start();
 //! let api = dev.api(); // with --secure as the super user; `dev.api_of("app")` has no rights
 //! api.post("/topics", json!({"name": "orders"})).ok();
 //! eventually("the topic is listed", || api.get("/topics").ok()["total"] == 1);
@@ -12,40 +12,18 @@ mod api;
 mod document;
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
 use klamm_client_core::{Address, Cluster, ClusterOptions, Security, properties};
 use serde_json::json;
-use tempfile::TempDir;
 
-use crate::process::{Node, PATIENCE, klamm};
+use crate::harness::Dev;
+use crate::process::klamm;
 pub use api::Api;
 
-/// A running `klamm dev` with one node or several.
-pub struct Dev {
-    pub node: Node,
-    /// The URL of each node's console.
-    pub consoles: Vec<String>,
-    /// The addresses of the brokers, separated by commas.
-    pub bootstrap: String,
-    dir: TempDir,
-}
-
 impl Dev {
-    /// `arguments` are further options of `klamm dev`.
-    pub fn start(arguments: &[&str]) -> Dev {
-        let dir = tempfile::tempdir().expect("a directory");
-        let mut node =
-            Node::spawn(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(arguments));
-        let bootstrap = node.line_with("Kafka on ").rsplit(' ').next().expect("addresses").to_owned();
-        let line = node.line_with("  console    ");
-        let consoles = line.split(' ').filter(|word| word.starts_with("http")).map(str::to_owned).collect();
-        Dev { node, consoles, bootstrap, dir }
-    }
-
     /// A file in the data directory, such as `client.properties`.
-    pub fn file(&self, name: &str) -> PathBuf {
-        self.dir.path().join(name)
+    pub fn data_file(&self, name: &str) -> PathBuf {
+        self.dir().join(name)
     }
 
     /// The first node's API, with all rights.
@@ -67,7 +45,7 @@ impl Dev {
     }
 
     pub fn anonymous(&self) -> Api {
-        Api::new(&self.consoles[0], self.is_secure().then(|| self.file("ca.pem")))
+        Api::new(&self.consoles[0], self.is_secure().then(|| self.data_file("ca.pem")))
     }
 
     pub fn password(&self, user: &str) -> String {
@@ -90,7 +68,7 @@ impl Dev {
         let mut command = klamm();
         command.args(arguments).args(["--bootstrap-server", &self.bootstrap]);
         if self.is_secure() {
-            command.arg("--command-config").arg(self.file("client.properties"));
+            command.arg("--command-config").arg(self.data_file("client.properties"));
         }
         let file = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(&file, input).expect("the input is written");
@@ -100,20 +78,10 @@ impl Dev {
     }
 
     fn is_secure(&self) -> bool {
-        self.file("ca.pem").exists()
+        self.data_file("ca.pem").exists()
     }
 
     fn properties(&self, name: &str) -> std::collections::BTreeMap<String, String> {
-        properties::parse_properties(&std::fs::read(self.file(name)).expect(name)).expect("properties")
-    }
-}
-
-/// Waits until a condition holds.
-#[track_caller]
-pub fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !condition() {
-        assert!(Instant::now() < end, "still not so after {PATIENCE:?}: {what}");
-        std::thread::sleep(Duration::from_millis(50));
+        properties::parse_properties(&std::fs::read(self.data_file(name)).expect(name)).expect("properties")
     }
 }

@@ -1,10 +1,10 @@
 //! One value of a column in a row. Values that the column's type does not allow are refused, because readers
 //! would change them, or fail on the whole file.
 
-use klamm_base::calendar::DAY_MS;
 use klamm_connect_api::{Decimal, Failure, Value};
 use klamm_connect_transforms::times::parse_iso;
 use klamm_schema::avro_binary::{put_bytes, put_count, put_long};
+use klamm_time::DAY_MS;
 use parquet::basic::TimeUnit;
 use serde_core::de::IgnoredAny;
 

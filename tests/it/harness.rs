@@ -9,13 +9,18 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::process::{Node, PATIENCE, klamm};
+use crate::process::{Node, PATIENCE, dev_in, klamm};
 
-/// `klamm dev` on free ports. Its own methods are those of a [`Shell`] with all rights.
+/// `klamm dev` on free ports. Its own methods are those of a [`Shell`] with all rights;
+/// `console::harness` adds those for HTTP.
 pub struct Dev {
     pub node: Node,
     /// `localhost:PORT` of one broker.
     pub address: String,
+    /// The addresses of all brokers, separated by commas.
+    pub bootstrap: String,
+    /// The URL of each node's console.
+    pub consoles: Vec<String>,
     shell: Shell,
     dir: TempDir,
 }
@@ -30,14 +35,29 @@ impl Dev {
         Dev::in_dir(TempDir::new().unwrap(), options)
     }
 
+    /// Like [`Dev::with`], for options that may contain spaces and quotes.
+    pub fn with_arguments(arguments: &[&str]) -> Dev {
+        Dev::launch(TempDir::new().unwrap(), arguments)
+    }
+
     /// Kills the cluster, and keeps its data.
     pub fn into_dir(self) -> TempDir {
         self.dir
     }
 
     pub fn in_dir(dir: TempDir, options: &str) -> Dev {
-        let mut node =
-            Node::start(klamm().args(["dev", "--port", "0", "--dir"]).arg(dir.path()).args(words(options)));
+        Dev::launch(dir, &words(options))
+    }
+
+    fn launch(dir: TempDir, arguments: &[&str]) -> Dev {
+        let options = arguments.join(" ");
+        let mut node = Node::start(dev_in(dir.path()).args(arguments));
+        let bootstrap = node.first_line_with("Kafka on ").rsplit(' ').next().unwrap().to_owned();
+        let mut consoles = Vec::new();
+        if !options.contains("--console-port off") {
+            let line = node.first_line_with("  console    ");
+            consoles.extend(line.split(' ').filter(|word| word.starts_with("http")).map(str::to_owned));
+        }
         let address = format!("localhost:{}", node.port);
         let mut shell = Shell::new().with_flags(["-b", &address]);
         if !options.contains("--registry-port off") {
@@ -47,7 +67,7 @@ impl Dev {
             shell = shell
                 .with_flags(["--command-config", dir.path().join("client.properties").to_str().unwrap()]);
         }
-        Dev { node, address, shell, dir }
+        Dev { node, address, bootstrap, consoles, shell, dir }
     }
 
     /// The data directory, with the files of `--secure`.
