@@ -27,9 +27,11 @@ pub fn run(command: &str, arguments: &StartArguments) -> ExitCode {
     };
     match fault {
         CommandFault::File { file, source } if file == program && source.kind() == ErrorKind::NotFound => {
+            // With the profile of this program, the worker is built next to it.
+            let profile = if cfg!(debug_assertions) { "" } else { " --release" };
             print_error(format_args!(
                 "klamm: {PROGRAM} is neither next to this program nor in PATH; in a checkout, build it with \
-                 cargo build --release -p {PROGRAM}\n"
+                 cargo build -p {PROGRAM}{profile}\n"
             ));
         }
         fault => print_error(format_args!("klamm: {fault}\n")),

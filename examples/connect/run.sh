@@ -15,7 +15,7 @@ case "$*" in
 esac
 
 build() {
-  cargo build --release --manifest-path "$here/../../Cargo.toml" --target-dir "$target" "$@"
+  cargo build --workspace --features as-in-tests --manifest-path "$here/../../Cargo.toml" --target-dir "$target" "$@"
 }
 
 start_opensearch() {
@@ -95,7 +95,7 @@ wikimedia() {
   export EXAMPLE_USER_AGENT="klamm-connect-example/1.0${WIKIMEDIA_CONTACT:+ ($WIKIMEDIA_CONTACT)}"
   if [[ -n $replay ]]; then
     [[ -n ${EXAMPLE:-} ]] || build --example wikimedia
-    start replay "${EXAMPLE:-$target/release/examples/wikimedia}" replay
+    start replay "${EXAMPLE:-$target/debug/examples/wikimedia}" replay
     EXAMPLE_STREAM=$(address replay "events on ")
   fi
   start_opensearch
@@ -104,8 +104,8 @@ wikimedia() {
 }
 
 [[ -n ${KLAMM_BIN:-} ]] || build --bin klamm
-[[ -n ${KLAMM_CONNECT_BIN:-} ]] || build --package klamm-connect
-klamm=$(realpath "${KLAMM_BIN:-$target/release/klamm}") connect=$(realpath "${KLAMM_CONNECT_BIN:-$target/release/klamm-connect}")
+[[ -n ${KLAMM_CONNECT_BIN:-} ]] || build --bin klamm-connect
+klamm=$(realpath "${KLAMM_BIN:-$target/debug/klamm}") connect=$(realpath "${KLAMM_CONNECT_BIN:-$target/debug/klamm-connect}")
 
 # The servers' user must reach its folders.
 chmod go+x "$data"

@@ -1,7 +1,7 @@
 //! Shows which records are lost or repeated when a consumer is killed: at most once, at least once, exactly once.
 //!
-//!     cargo run --release --example delivery_semantics
-//!     cargo run --release --example delivery_semantics -- --bootstrap-server localhost:9092
+//!     cargo example delivery_semantics
+//!     cargo example delivery_semantics -- --bootstrap-server localhost:9092
 //!
 //! A program copies 10,000 records from one topic to another. In the middle of a batch it is killed with `kill -9`, and
 //! started again. The three runs differ only in when the program commits its offsets: before it writes the records, after

@@ -1,7 +1,7 @@
 //! A job queue with failing jobs, back-off and dead letters.
 //!
-//!     cargo run --release --example job_queue
-//!     cargo run --release --example job_queue -- --bootstrap-server localhost:9092
+//!     cargo example job_queue
+//!     cargo example job_queue -- --bootstrap-server localhost:9092
 //!
 //! Three workers share one partition of mails. They accept a mail that is sent, release one whose server is down, and reject
 //! one without a valid address. The broker delivers a released mail again after a pause that doubles each time. Rejected

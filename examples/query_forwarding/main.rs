@@ -1,7 +1,7 @@
 //! Two instances of one `klamm-streams` application share a store, and each answers HTTP requests for all its keys.
 //!
-//!     cargo run --release --example query_forwarding
-//!     cargo run --release --example query_forwarding -- --bootstrap-server localhost:9092
+//!     cargo example query_forwarding
+//!     cargo example query_forwarding -- --bootstrap-server localhost:9092
 //!
 //! The application counts the clicks on each page. An instance has only the counts of its own partitions, and forwards
 //! requests for others to the `application.server` that the group names. The example asks both instances for every page.

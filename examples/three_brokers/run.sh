@@ -9,8 +9,8 @@ cd "$(dirname "$0")"
 settings=$PWD
 target=${CARGO_TARGET_DIR:-../../target}
 [[ $target == /* ]] || target=$PWD/$target
-cargo build --release --quiet --bin klamm
-PATH=$target/release:$PATH
+cargo build --features as-in-tests --quiet --bin klamm
+PATH=$target/debug:$PATH
 brokers=localhost:9101,localhost:9102,localhost:9103
 records=3000
 work=$(mktemp -d)

@@ -1,7 +1,7 @@
 //! A fleet of trucks sends its positions, and two services read them.
 //!
-//!     cargo run --release --example truck_gps
-//!     cargo run --release --example truck_gps -- --bootstrap-server localhost:9092 --schema-registry http://localhost:8081
+//!     cargo example truck_gps
+//!     cargo example truck_gps -- --bootstrap-server localhost:9092 --schema-registry http://localhost:8081
 //!
 //! Every truck sends its positions to the topic `truck_gps` with its id as the key, so that all positions of a truck
 //! are in one partition, in their order. A dashboard and a notification service each read all of them, because each

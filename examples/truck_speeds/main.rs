@@ -1,7 +1,7 @@
 //! Computes the speed of each truck in windows with `klamm-streams`, and raises an alert when its average is too high.
 //!
-//!     cargo run --release --example truck_speeds
-//!     cargo run --release --example truck_speeds -- --bootstrap-server localhost:9092
+//!     cargo example truck_speeds
+//!     cargo example truck_speeds -- --bootstrap-server localhost:9092
 //!
 //! The fleet of `truck_gps` drives for eight seconds. The application of [`topology`] reads its positions, and writes the topics
 //! `truck_speeds` and `truck_alerts`, which the example prints. The positions are Avro records if the example has started the

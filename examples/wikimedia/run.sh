@@ -26,9 +26,9 @@ done
 prefix=${OPENSEARCH_PREFIX:-$target/opensearch}
 [[ -n $opensearch ]] || "$here/opensearch.sh" install "$prefix" || fail "An OpenSearch that runs already can be used with --opensearch URL."
 if [[ -z ${KLAMM_BIN:-} || -z ${EXAMPLE:-} ]]; then
-  cargo build --release --manifest-path "$here/../../Cargo.toml" --target-dir "$target" --bin klamm --example wikimedia
+  cargo build --features as-in-tests --manifest-path "$here/../../Cargo.toml" --target-dir "$target" --bin klamm --example wikimedia
 fi
-klamm=${KLAMM_BIN:-$target/release/klamm} wikimedia=${EXAMPLE:-$target/release/examples/wikimedia}
+klamm=${KLAMM_BIN:-$target/debug/klamm} wikimedia=${EXAMPLE:-$target/debug/examples/wikimedia}
 
 has_events() {
   local found

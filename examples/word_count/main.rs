@@ -1,7 +1,7 @@
 //! Counts words with `klamm-streams`.
 //!
-//!     cargo run --release --example word_count
-//!     cargo run --release --example word_count -- --bootstrap-server localhost:9092
+//!     cargo example word_count
+//!     cargo example word_count -- --bootstrap-server localhost:9092
 //!
 //! The application reads the topic `lines`, and writes each new count to `word-counts`. The example sends three lines and then
 //! those that you type, and prints the counts that change.

@@ -36,10 +36,7 @@ fn the_scripts_of_connect_start_the_worker_next_to_the_program() {
     let run =
         |arguments: &[&str]| Command::new(&klamm).args(arguments).env("PATH", tree.path()).output().unwrap();
     let missing = run(&["connect-distributed.sh", "a"]);
-    assert!(
-        String::from_utf8_lossy(&missing.stderr).contains("cargo build --release -p klamm-connect"),
-        "{missing:?}"
-    );
+    assert!(String::from_utf8_lossy(&missing.stderr).contains("cargo build -p klamm-connect"), "{missing:?}");
     std::os::unix::fs::symlink("/bin/echo", worker).unwrap();
     assert_eq!(run(&["connect-standalone.sh", "a", "b"]).stdout, b"standalone a b\n");
     let class = "org.apache.kafka.connect.mirror.MirrorMaker";

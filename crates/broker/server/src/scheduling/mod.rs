@@ -12,7 +12,7 @@
 //!
 //! Two steps of `Short` requests may take long too, and are left to the threads `klamm-slow-work`, of lower priority: the
 //! validation of batches that decompress to many bytes or are recompressed, and searches for a timestamp
-//! (`node/waiting/slow_work`).
+//! (`node/host/waiting/slow_work`).
 //!
 //! Connections with requests or responses of 128 KiB or more have their own network threads ([`partner`]). Busy connections
 //! move away from each other ([`spread`]).
@@ -28,8 +28,8 @@
 //! | `Listing`: for its turn | one listing of each other client address | 0.1 s for each, with 20,000 partitions |
 //! | slow work: for its turn | one batch or search of each other client address | 1 s for each, with batches of 256 MiB |
 //! | Fetch of records that are not in the page cache: for a thread of their log directory (`host/work`) | one read of each other client address | as long as the disk takes |
-//! | Produce with a schema id that is not cached: for the registry (`node/waiting/schema_lookups`) | one lookup of each other client address | 10 s |
-//! | Produce behind slow work or such a lookup (`node/waiting/slow_work/produce_order`) | its own connection | as long as that takes |
+//! | Produce with a schema id that is not cached: for the registry (`node/host/waiting/schema_lookups`) | one lookup of each other client address | 10 s |
+//! | Produce behind slow work or such a lookup (`node/host/waiting/slow_work/produce_order`) | its own connection | as long as that takes |
 //!
 //! **Requests of other nodes never wait behind clients.** They have their own memory limits, run queue and thread
 //! ([`BySender`]); what remains is the current lap of clients on the same network thread. All connections to the controller's

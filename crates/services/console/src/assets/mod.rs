@@ -1,7 +1,6 @@
-//! Serves the files of the pages. They are part of the program, but debug builds read them from the source tree, so that
-//! a change needs no build.
+//! Serves the files of the pages. They are part of the program, but debug builds prefer those in the source tree, so
+//! that a change needs no build.
 
-#[cfg(any(test, not(debug_assertions)))]
 mod embedded;
 
 use std::hash::{DefaultHasher, Hasher};
@@ -32,13 +31,11 @@ pub fn respond(head: &Head) -> Response {
         .with_field("cache-control", "no-cache")
 }
 
-#[cfg(debug_assertions)]
 fn content(name: &str) -> Option<Bytes> {
-    std::fs::read(format!("{}/web/{name}", env!("CARGO_MANIFEST_DIR"))).ok().map(Bytes::from)
-}
-
-#[cfg(not(debug_assertions))]
-fn content(name: &str) -> Option<Bytes> {
+    #[cfg(debug_assertions)]
+    if let Ok(file) = std::fs::read(format!("{}/web/{name}", env!("CARGO_MANIFEST_DIR"))) {
+        return Some(Bytes::from(file));
+    }
     embedded::content(name).map(Bytes::from_static)
 }
 

@@ -90,7 +90,7 @@ pub const STEPS: &[Step] = &[
         name: "upgrade",
         meaning: "a cluster of an earlier commit, which the suite builds, is upgraded under load",
         group: Group::Slow,
-        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        needs: &[Need::Python, Need::Klamm],
         seconds: 1800,
         run: Run::Suite { folder: "cluster/upgrade", arguments: &[], variables: &[] },
     },
