@@ -1,8 +1,9 @@
 """Record batches with chosen timestamps (magic 2, not compressed)."""
 import struct
+from collections.abc import Sequence
 
 
-def table():
+def table() -> list[int]:
     entries = []
     for entry in range(256):
         for _ in range(8):
@@ -14,14 +15,14 @@ def table():
 TABLE = table()
 
 
-def crc32c(data):
+def crc32c(data: bytes) -> int:
     crc = 0xFFFFFFFF
     for byte in data:
         crc = crc >> 8 ^ TABLE[(crc ^ byte) & 255]
     return crc ^ 0xFFFFFFFF
 
 
-def varint(value):
+def varint(value: int) -> bytes:
     value = value << 1 ^ value >> 63
     out = b""
     while value > 127:
@@ -30,7 +31,7 @@ def varint(value):
     return out + bytes([value])
 
 
-def batch(timestamps, producer_id=-1, epoch=-1, sequence=-1, attributes=0):
+def batch(timestamps: Sequence[int], producer_id: int = -1, epoch: int = -1, sequence: int = -1, attributes: int = 0) -> bytes:
     """One batch with one record for each timestamp."""
     records = b""
     for offset, timestamp in enumerate(timestamps):
@@ -45,7 +46,7 @@ def batch(timestamps, producer_id=-1, epoch=-1, sequence=-1, attributes=0):
     return struct.pack(">qi", 0, len(head) + len(tail)) + head + tail
 
 
-def records_of(data):
+def records_of(data: bytes) -> list[tuple[int, int, int, bytes | None, bytes | None]]:
     """Key and value of each record in uncompressed batches, with the producer's fields of their batch."""
     found = []
     while len(data) >= 61:
@@ -62,14 +63,14 @@ def records_of(data):
 
 
 class Varints:
-    def __init__(self, data):
+    def __init__(self, data: bytes) -> None:
         self.data, self.at = data, 0
 
-    def take(self, count):
+    def take(self, count: int) -> bytes:
         self.at += count
         return self.data[self.at - count:self.at]
 
-    def varint(self):
+    def varint(self) -> int:
         value, shift = 0, 0
         while True:
             byte = self.take(1)[0]
@@ -78,7 +79,7 @@ class Varints:
             if byte < 128:
                 return value >> 1 ^ -(value & 1)
 
-    def sized(self):
+    def sized(self) -> bytes | None:
         """-1 is null."""
         length = self.varint()
         return None if length < 0 else self.take(length)

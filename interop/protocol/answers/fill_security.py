@@ -36,7 +36,7 @@ def main() -> None:
             # Kafka refuses a request that alters a user twice.
             *(("AlterUserScramCredentials", 0, {"upsertions": [user]}) for user in users)):
         answer = connection.ask(ALL[api], version, body)
-        refused = [one for one in answer.get("results", answer.get("entries")) if one["error_code"]]
+        refused = [one for one in answer["entries" if api == "AlterClientQuotas" else "results"] if one["error_code"]]
         assert not refused, refused
 
 

@@ -9,9 +9,13 @@ import io
 import socket
 import struct
 import uuid
+from typing import Any
 
 NUMBERS = {"int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "int64": ">q", "bool": ">?",
            "float64": ">d"}
+
+# The values of a request or a response by the names of its fields.
+Message = dict[str, Any]
 
 
 @dataclasses.dataclass
@@ -24,12 +28,12 @@ class Field:
     nullable_since: int
     tag: int
     default: object
-    fields: list
+    fields: list["Field"]
 
-    def is_in(self, version):
+    def is_in(self, version: int) -> bool:
         return self.since <= version <= self.until
 
-    def missing(self):
+    def missing(self) -> object:
         if self.default is not None:
             return self.default
         if self.array:
@@ -39,14 +43,15 @@ class Field:
         return {"string": "", "uuid": uuid.UUID(int=0), "bytes": b"", "struct": None}.get(self.type, 0)
 
 
-def versions(text):
+def versions(text: str) -> tuple[int, int]:
     first, dash, last = text.rstrip("+").partition("-")
     return int(first), int(last) if dash else 99 if text.endswith("+") else int(first)
 
 
-def parse(text):
+def parse(text: str) -> list[Field]:
     """The fields of a block of lines; indented lines are fields of the struct above them."""
-    root, stack = [], []
+    root: list[Field] = []
+    stack: list[tuple[int, list[Field]]] = []
     for line in text.strip("\n").splitlines():
         indent = len(line) - len(line.lstrip())
         words = line.split()
@@ -68,26 +73,26 @@ def parse(text):
 
 
 class Writer:
-    def __init__(self, version, flexible):
+    def __init__(self, version: int, flexible: bool) -> None:
         self.out, self.version, self.flexible = io.BytesIO(), version, flexible
 
-    def number(self, kind, value):
+    def number(self, kind: str, value: float) -> None:
         self.out.write(struct.pack(NUMBERS[kind], value))
 
-    def varint(self, value):
+    def varint(self, value: int) -> None:
         while value > 127:
             self.out.write(bytes([value & 127 | 128]))
             value >>= 7
         self.out.write(bytes([value]))
 
-    def length(self, length, short):
+    def length(self, length: int, short: bool) -> None:
         """Writes the length of a text, of bytes or of an array; -1 stands for null."""
         if self.flexible:
             self.varint(length + 1)
         else:
             self.number("int16" if short else "int32", length)
 
-    def value(self, field, value):
+    def value(self, field: Field, value: Any) -> None:
         if field.array:
             self.length(-1 if value is None else len(value), False)
             for item in value or []:
@@ -99,7 +104,7 @@ class Writer:
         else:
             self.one(field, value)
 
-    def one(self, field, value):
+    def one(self, field: Field, value: Any) -> None:
         if field.type == "struct":
             self.struct(field.fields, value)
         elif field.type in NUMBERS:
@@ -111,7 +116,7 @@ class Writer:
             self.length(-1 if data is None else len(data), field.type == "string")
             self.out.write(data or b"")
 
-    def struct(self, fields, values):
+    def struct(self, fields: list[Field], values: Message) -> None:
         unknown = set(values) - {field.name for field in fields}
         assert not unknown, f"no such fields: {unknown}"
         for field in fields:
@@ -122,19 +127,19 @@ class Writer:
 
 
 class Reader:
-    def __init__(self, data, version, flexible):
+    def __init__(self, data: bytes, version: int, flexible: bool) -> None:
         self.data, self.at, self.version, self.flexible = data, 0, version, flexible
 
-    def take(self, count):
+    def take(self, count: int) -> bytes:
         assert 0 <= count <= len(self.data) - self.at, f"{count} bytes wanted, {len(self.data) - self.at} left"
         self.at += count
         return self.data[self.at - count:self.at]
 
-    def number(self, kind):
+    def number(self, kind: str) -> Any:
         size = struct.calcsize(NUMBERS[kind])
         return struct.unpack(NUMBERS[kind], self.take(size))[0]
 
-    def varint(self):
+    def varint(self) -> int:
         value, shift = 0, 0
         while True:
             byte = self.take(1)[0]
@@ -143,10 +148,10 @@ class Reader:
             if byte < 128:
                 return value
 
-    def length(self, short):
+    def length(self, short: bool) -> int:
         return self.varint() - 1 if self.flexible else self.number("int16" if short else "int32")
 
-    def value(self, field):
+    def value(self, field: Field) -> Any:
         if field.array:
             length = self.length(False)
             return None if length < 0 else [self.one(field) for _ in range(length)]
@@ -154,7 +159,7 @@ class Reader:
             return None
         return self.one(field)
 
-    def one(self, field):
+    def one(self, field: Field) -> Any:
         if field.type == "struct":
             return self.struct(field.fields)
         if field.type in NUMBERS:
@@ -168,7 +173,7 @@ class Reader:
         data = self.take(length)
         return data.decode() if field.type == "string" else data
 
-    def struct(self, fields):
+    def struct(self, fields: list[Field]) -> Message:
         values = {}
         tagged = {}
         for field in fields:
@@ -191,11 +196,11 @@ class Api:
     first: int
     last: int
     flexible: int
-    request: list
+    request: list[Field]
     # None if the suite does not decode the responses.
-    response: list | None
+    response: list[Field] | None
 
-    def encode(self, version, correlation_id, body):
+    def encode(self, version: int, correlation_id: int, body: Message) -> bytes:
         flexible = version >= self.flexible
         out = Writer(version, False)
         out.number("int16", self.key)
@@ -210,7 +215,8 @@ class Api:
         data = out.out.getvalue()
         return struct.pack(">i", len(data)) + data
 
-    def decode(self, version, correlation_id, data):
+    def decode(self, version: int, correlation_id: int, data: bytes) -> Message:
+        assert self.response is not None, "the fields of the response are not defined"
         reader = Reader(data, version, version >= self.flexible)
         assert reader.number("int32") == correlation_id, "the response belongs to another request"
         if reader.flexible and self.key != 18:
@@ -225,14 +231,17 @@ class Closed(Exception):
 
 
 class Connection:
-    def __init__(self, host, port):
-        self.address, self.socket, self.correlation_id, self.asked = (host, port), None, 0, None
+    def __init__(self, host: str, port: int) -> None:
+        self.address = (host, port)
+        # None before the first request, and after the broker has closed the connection.
+        self.socket: Any = None
+        self.correlation_id = 0
 
-    def ask(self, api, version, body):
+    def ask(self, api: Api, version: int, body: Message) -> Message:
         self.send(api, version, body)
         return self.receive()
 
-    def send(self, api, version, body):
+    def send(self, api: Api, version: int, body: Message) -> None:
         """Sends a request; `receive` reads its response."""
         if self.socket is None:
             self.socket = socket.create_connection(self.address, timeout=30)
@@ -243,7 +252,7 @@ class Connection:
         except ConnectionError:
             pass  # `receive` finds the connection closed.
 
-    def receive(self):
+    def receive(self) -> Message:
         api, version = self.asked
         try:
             size = struct.unpack(">i", self.read(4))[0]
@@ -253,7 +262,7 @@ class Connection:
             self.socket = None
             raise Closed() from None
 
-    def read(self, count):
+    def read(self, count: int) -> bytes:
         data = b""
         while len(data) < count:
             piece = self.socket.recv(count - len(data))
