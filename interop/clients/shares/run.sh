@@ -2,7 +2,7 @@
 # Share groups, judged by Kafka 4.4.0 and by the share consumers of other projects; see README.md, or --help.
 source "$(dirname "$0")/../../lib/env.sh"
 here=$interop/clients/shares
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers SHARE_WORKERS=$INTEROP_WORK/shares
+export SHARE_WORKERS=$INTEROP_WORK/shares
 export GOMODCACHE=$INTEROP_WORK/go/mod GOCACHE=$INTEROP_WORK/go/cache GOFLAGS=-modcacherw
 
 # The version of franz-go is that of the suite `matrix`.

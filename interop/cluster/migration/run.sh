@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Clusters of Kafka are switched to Klamm and back while they are used; see migration.py.
 source "$(dirname "$0")/../../lib/env.sh"
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers
 need_python
 need_kafka_tools
 need_klamm

@@ -5,7 +5,7 @@ here=$interop/cluster/upgrade
 # shellcheck source=old_programs.sh
 source "$here/old_programs.sh"
 # The suites of links have the clients, and that of share groups has the workers and the rules for jobs.
-export PYTHONPATH=$PYTHONPATH:$interop/links/lib:$interop/clients/shares:$interop/protocol/answers
+export PYTHONPATH=$PYTHONPATH:$interop/links/lib:$interop/clients/shares
 export SHARE_WORKERS=$INTEROP_WORK/shares
 
 need_old_programs

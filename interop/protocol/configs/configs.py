@@ -16,7 +16,7 @@ import tempfile
 import uuid
 
 HERE = pathlib.Path(__file__).parent
-sys.path += [str(HERE.parent / "answers"), str(HERE.parents[1] / "lib")]
+sys.path.append(str(HERE.parents[1] / "lib"))
 
 from messages import ALL
 from nodes import SHARE_GROUPS, Node, free_port, server_properties

@@ -1,4 +1,4 @@
-"""The messages of the suite, in the notation of ../answers/wire.py."""
+"""The messages of the suite, in the notation of `wire`."""
 from wire import Api, parse
 
 DescribeConfigs = Api(32, 1, 4, 4, parse("""

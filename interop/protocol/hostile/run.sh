@@ -10,7 +10,6 @@
 #   run.sh --json FILE       keeps the figures too; --seed N repeats a run
 source "$(dirname "$0")/../../lib/env.sh"
 if [[ " $* " == *" --kafka "* ]]; then need_kafka_broker; elif [[ " $* " != *" --list "* ]]; then need_klamm; fi
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers
 if [[ ${1:-} == --http ]]; then
   need_klamm_connect
   exec python3 "$interop/protocol/hostile/services.py" "${@:2}"

@@ -47,7 +47,7 @@ def golden(advertised):
 TOPIC = "target"
 ONE = {"name": TOPIC, "partitions": [{"partition_index": 0, "timestamp": -1}]}
 PROTOCOLS = [{"name": "range", "metadata": b"\0\0\0\0\0\1\0\6target\0\0\0\0"}]
-# Requests of a working client about the topic `target`; the names are those of interop/protocol/answers.
+# Requests of a working client about the topic `target`; the names are those of `messages`.
 LIVE = {
     "Produce": {"topics": [{"name": TOPIC, "partitions": [{"index": 0, "records": batch([1, 2, 3])}]}]},
     "Fetch": {"max_wait_ms": 10, "min_bytes": 1, "topics": [
@@ -67,7 +67,7 @@ LIVE = {
 
 
 def live(advertised):
-    """The same as bodies of APIs, in each version that the suite of answers can write."""
+    """The same as bodies of APIs, in each version that `messages` defines."""
     found = []
     for name, values in LIVE.items():
         known = messages.ALL.get(name)

@@ -11,7 +11,7 @@ need_kafka_broker
 
 matrix() {
   need_python
-  PYTHONPATH=$PYTHONPATH:$interop/protocol/answers python "$here/authorization.py" "$@"
+  python "$here/authorization.py" "$@"
 }
 
 # decide SETS FILE. With an empty hosts file, Java looks up no text that is no address.

@@ -1,4 +1,4 @@
-"""Every API in every version, from the definitions inside Kafka's jar, for the codec of ../../protocol/answers/wire.py."""
+"""Every API in every version, from the definitions inside Kafka's jar, for the codec of `wire`."""
 import json
 import os
 import pathlib

@@ -5,5 +5,4 @@ need_python
 need_kafka_tools
 need_kafka_broker
 [[ " $* " == *" --kafka "* || " $* " == *" --record "* ]] || need_klamm
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers
 python "$interop/security/quotas/quotas.py" "$@"

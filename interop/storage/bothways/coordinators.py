@@ -1,4 +1,4 @@
-"""Requests to the coordinators of groups and transactions, with the messages of the suite `answers`."""
+"""Requests to the coordinators of groups and transactions, with the codec of `wire`."""
 import time
 from collections.abc import Iterator
 from typing import Any

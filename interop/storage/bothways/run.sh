@@ -6,5 +6,4 @@ need_kafka_tools
 need_kafka_broker
 need_klamm
 # Its messages.
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers
 python "$interop/storage/bothways/bothways.py" "$@"

@@ -2,7 +2,7 @@
 # Tiered storage with MinIO and with Kafka 4.4.0; see README.md, or --help.
 source "$(dirname "$0")/../../lib/env.sh"
 here=$interop/storage/tiered
-export PYTHONPATH=$PYTHONPATH:$interop/protocol/answers TIERED_WORK=$INTEROP_WORK/tiered STREAMS_JARS=$INTEROP_WORK/streams/jars
+export TIERED_WORK=$INTEROP_WORK/tiered STREAMS_JARS=$INTEROP_WORK/streams/jars
 
 # Each node gets its endpoint and keys from the suite, and must not look for others.
 unset "${!AWS_@}" "${!MINIO_@}"

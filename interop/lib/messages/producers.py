@@ -1,4 +1,4 @@
-"""The messages of the family `producers`."""
+"""The messages of the family `producers` of the suite `answers`."""
 import dataclasses
 
 from messages.topics import Produce

@@ -1,4 +1,4 @@
-"""The messages of the family `topics`."""
+"""The messages of the family `topics` of the suite `answers`."""
 from wire import Api, parse
 
 Metadata = Api(3, 0, 13, 9, parse("""

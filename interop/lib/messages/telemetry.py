@@ -1,4 +1,4 @@
-"""The messages of the family `telemetry`."""
+"""The messages of the family `telemetry` of the suite `answers`."""
 from wire import Api, parse
 
 GetTelemetrySubscriptions = Api(71, 0, 0, 0, parse("""

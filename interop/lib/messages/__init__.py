@@ -1,4 +1,4 @@
-"""All messages that the suite sends and reads, by name, collected from the files of this folder."""
+"""The messages for `wire` by name, collected from the files of this folder."""
 import importlib
 import pkgutil
 

@@ -1,4 +1,4 @@
-"""The messages of the family `streams_groups`."""
+"""The messages of the family `streams_groups` of the suite `answers`."""
 import textwrap
 
 from wire import Api, parse

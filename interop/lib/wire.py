@@ -1,8 +1,8 @@
-"""Encodes and decodes the messages of the suite. Their fields are defined by lines of text.
+"""Encodes and decodes Kafka's messages with the standard library alone. `messages` defines their fields by lines of text.
 
 A line is `name type versions [null VERSIONS] [= default]`. `[]` after the type makes an array. `{}` after a name is a
 struct of the indented lines below it, `[]` after a name an array of such structs. `tag N` is a tagged field.
-Written by hand from the protocol's documentation, so that the suite does not share errors with Klamm's codec.
+Written by hand from the protocol's documentation, so that the suites do not share errors with Klamm's codec.
 """
 import dataclasses
 import io

@@ -1,4 +1,4 @@
-"""The messages of the family `logs`."""
+"""The messages of the family `logs` of the suite `answers`."""
 from wire import Api, parse
 
 DeleteRecords = Api(21, 0, 2, 2, parse("""

@@ -1,4 +1,4 @@
-"""The messages of the family `security`."""
+"""The messages of the family `security` of the suite `answers`."""
 from wire import Api, parse
 
 SaslHandshake = Api(17, 0, 1, 99, parse("""

@@ -1,4 +1,4 @@
-"""The messages of the family `groups`."""
+"""The messages of the family `groups` of the suite `answers`."""
 from wire import Api, parse
 
 FindCoordinator = Api(10, 0, 6, 3, parse("""

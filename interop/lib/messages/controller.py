@@ -1,4 +1,4 @@
-"""The messages of the family `controller`."""
+"""The messages of the family `controller` of the suite `answers`."""
 from wire import Api, parse
 
 CreatePartitions = Api(37, 0, 3, 2, parse("""

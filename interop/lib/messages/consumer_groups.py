@@ -1,4 +1,4 @@
-"""The messages of the family `consumer_groups`."""
+"""The messages of the family `consumer_groups` of the suite `answers`."""
 from wire import Api, parse
 
 ConsumerGroupHeartbeat = Api(68, 0, 1, 0, parse("""
