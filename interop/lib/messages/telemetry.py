@@ -25,21 +25,3 @@ metrics bytes 0+
 throttle_time_ms int32 0+
 error_code int16 0+
 """))
-
-IncrementalAlterConfigs = Api(44, 0, 1, 1, parse("""
-resources[] 0+
-  resource_type int8 0+
-  resource_name string 0+
-  configs[] 0+
-    name string 0+
-    config_operation int8 0+
-    value string 0+ null 0+
-validate_only bool 0+
-"""), parse("""
-throttle_time_ms int32 0+
-responses[] 0+
-  error_code int16 0+
-  error_message string 0+ null 0+
-  resource_type int8 0+
-  resource_name string 0+
-"""))

@@ -5,43 +5,9 @@ import time
 import messages
 from logins import ATTACKER, HONEST, connected
 from secured import Login
-from wire import Api, Connection, parse
+from wire import Api, Connection
 
 from batches import batch, crc32c, varint
-
-ApiVersions = Api(18, 0, 0, 99, parse(""), parse("""
-error_code int16 0+
-api_keys[] 0+
-  api_key int16 0+
-  min_version int16 0+
-  max_version int16 0+
-"""))
-
-DescribeConfigs = Api(32, 1, 1, 99, parse("""
-resources[] 0+
-  resource_type int8 0+
-  resource_name string 0+
-  configuration_keys string[] 0+ null 0+
-include_synonyms bool 1+
-"""), parse("""
-throttle_time_ms int32 0+
-results[] 0+
-  error_code int16 0+
-  error_message string 0+ null 0+
-  resource_type int8 0+
-  resource_name string 0+
-  configs[] 0+
-    name string 0+
-    value string 0+ null 0+
-    read_only bool 0+
-    source int8 0+
-    is_sensitive bool 0+
-    synonyms[] 0+
-      name string 0+
-      value string 0+ null 0+
-      source int8 0+
-"""))
-
 
 TOPIC, GROUP, TRANSACTIONAL_ID = 2, 3, 5
 ALL, READ, WRITE = 2, 3, 4
@@ -75,13 +41,13 @@ def create_acls(connection: Connection) -> None:
 
 def advertised(broker):
     """First and last version by API key."""
-    answer = connect(broker).ask(ApiVersions, 0, {})
+    answer = connect(broker).ask(messages.ALL["ApiVersions"], 0, {})
     return {api["api_key"]: (api["min_version"], api["max_version"]) for api in answer["api_keys"]}
 
 
 def settings(broker, node, names):
     """Values of the broker's settings as text; None for unknown ones."""
-    answer = connect(broker).ask(DescribeConfigs, 1, {"resources": [
+    answer = connect(broker).ask(messages.ALL["DescribeConfigs"], 1, {"resources": [
         {"resource_type": 4, "resource_name": str(node), "configuration_keys": list(names)}]})
     found = {config["name"]: config["value"] for config in answer["results"][0]["configs"]}
     return {name: found.get(name) for name in names}
