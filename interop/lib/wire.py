@@ -197,8 +197,7 @@ class Api:
     last: int
     flexible: int
     request: list[Field]
-    # None if the suite does not decode the responses.
-    response: list[Field] | None
+    response: list[Field]
 
     def encode(self, version: int, correlation_id: int, body: Message) -> bytes:
         flexible = version >= self.flexible
@@ -216,7 +215,6 @@ class Api:
         return struct.pack(">i", len(data)) + data
 
     def decode(self, version: int, correlation_id: int, data: bytes) -> Message:
-        assert self.response is not None, "the fields of the response are not defined"
         reader = Reader(data, version, version >= self.flexible)
         assert reader.number("int32") == correlation_id, "the response belongs to another request"
         if reader.flexible and self.key != 18:

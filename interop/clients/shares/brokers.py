@@ -11,7 +11,7 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 import wire
 from administration import GROUP, alter
 from connection import Connection
-from share_messages import APIS
+from messages import ALL
 from wait import wait_for
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
@@ -75,7 +75,7 @@ class Broker:
         return self.others[node]
 
     def ask(self, name: str, version: int | None = None, /, **fields: Any) -> Message:
-        api = APIS[name]
+        api = ALL[name]
         return self.translated(self.shares.ask(api, api.last if version is None else version, self.translated(fields)))
 
     def translated(self, value: Any, field: str = "") -> Any:

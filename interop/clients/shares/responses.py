@@ -14,8 +14,8 @@ from typing import Any
 from brokers import (ACCEPT, CLOSE, GAP, NOT_READY, OF_SHARE, OF_TRANSACTION, OPEN, PLAIN, REJECT, RELEASE, RENEW, SETTINGS,
                      Broker, Message, Session, acknowledgements, batch, counts_of, member_id)
 from nodes import AUTHORIZER, KAFKA, KLAMM, single_node
+from messages import ALL
 from record_batch import read_header
-from share_messages import APIS
 from wait import wait_for
 from wire import Closed
 
@@ -112,7 +112,7 @@ class Scenario:
         return self.random.choice(others) if self.rarely() else usual
 
     def ask(self, name: str, version: int | None = None, /, **fields: Any) -> Message:
-        version = self.random.randint(APIS[name].first, APIS[name].last) if version is None else version
+        version = self.random.randint(ALL[name].first, ALL[name].last) if version is None else version
         kafka, klamm = (response(broker, name, version, fields) for broker in self.brokers)
         self.compare(f"{name} v{version} {short(fields)}", kafka, klamm)
         self.compared[name] += 1
