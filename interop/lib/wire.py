@@ -9,10 +9,12 @@ import io
 import socket
 import struct
 import uuid
-from typing import Any
+from typing import Any, Self
 
 NUMBERS = {"int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "int64": ">q", "bool": ">?",
            "float64": ">d"}
+# Recorded responses of Kafka contain this client id.
+CLIENT_ID = "answers"
 
 # The values of a request or a response by the names of its fields.
 Message = dict[str, Any]
@@ -199,14 +201,14 @@ class Api:
     request: list[Field]
     response: list[Field]
 
-    def encode(self, version: int, correlation_id: int, body: Message) -> bytes:
+    def encode(self, version: int, correlation_id: int, body: Message, client_id: str = CLIENT_ID) -> bytes:
         flexible = version >= self.flexible
         out = Writer(version, False)
         out.number("int16", self.key)
         out.number("int16", version)
         out.number("int32", correlation_id)
-        out.number("int16", len("answers"))
-        out.out.write(b"answers")
+        out.number("int16", len(client_id.encode()))
+        out.out.write(client_id.encode())
         out.flexible = flexible
         if flexible:
             out.varint(0)
@@ -229,9 +231,10 @@ class Closed(Exception):
 
 
 class Connection:
-    def __init__(self, host: str, port: int) -> None:
+    def __init__(self, host: str, port: int, client_id: str = CLIENT_ID) -> None:
         self.address = (host, port)
-        # None before the first request, and after the broker has closed the connection.
+        self.client_id = client_id
+        # None before the first request, and after the connection is closed.
         self.socket: Any = None
         self.correlation_id = 0
 
@@ -246,7 +249,7 @@ class Connection:
         self.correlation_id += 1
         self.asked = api, version
         try:
-            self.socket.sendall(api.encode(version, self.correlation_id, body))
+            self.socket.sendall(api.encode(version, self.correlation_id, body, self.client_id))
         except ConnectionError:
             pass  # `receive` finds the connection closed.
 
@@ -256,8 +259,7 @@ class Connection:
             size = struct.unpack(">i", self.read(4))[0]
             return api.decode(version, self.correlation_id, self.read(size))
         except (Closed, ConnectionError):
-            self.socket.close()
-            self.socket = None
+            self.close()
             raise Closed() from None
 
     def read(self, count: int) -> bytes:
@@ -268,3 +270,15 @@ class Connection:
                 raise Closed()
             data += piece
         return data
+
+    def close(self) -> None:
+        """The next request opens a new connection."""
+        if self.socket:
+            self.socket.close()
+        self.socket = None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

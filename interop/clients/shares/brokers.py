@@ -66,8 +66,7 @@ class Broker:
         for other in self.others.values():
             other.__exit__()
         self.plain.close()
-        if self.shares.socket:
-            self.shares.socket.close()
+        self.shares.close()
 
     def to(self, node: int) -> "Broker":
         if node not in self.others:

@@ -223,12 +223,8 @@ class StreamsGroup(Client):
                 found = connection.ask("FindCoordinator", key_type=0, coordinator_keys=[self.NAME]).coordinators[0]
             if found.error_code:
                 return None
-            coordinator = wire.Connection(found.host, found.port)
-            try:
+            with wire.Connection(found.host, found.port) as coordinator:
                 answer = coordinator.ask(StreamsGroupHeartbeat, 1, request)
-            finally:
-                if coordinator.socket:
-                    coordinator.socket.close()
         except (OSError, wire.Closed):
             return None
         return None if answer["error_code"] in self.NOT_READY else answer

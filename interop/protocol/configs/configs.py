@@ -84,8 +84,8 @@ def converse(family, folder, port):
             except Closed:
                 answer, masked = None, "<closed>"
             except TimeoutError:
-                connection.socket.close()
-                connection.socket, answer, masked = None, None, "<no answer>"
+                connection.close()
+                answer, masked = None, "<no answer>"
             if label is not None:
                 key = f"{chapter.__name__}: {label}, {api} v{version}"
                 assert key not in answers, f"asked twice: {key}"
