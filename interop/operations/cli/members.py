@@ -1,58 +1,39 @@
 """Members of share and streams groups that consist of heartbeats only. kafka-python has no classes for these requests."""
-import struct
-
-from connection import Connection
+from messages.share_groups import ShareGroupHeartbeat
+from messages.streams_groups import StreamsGroupHeartbeat
 from wait import wait_for
+from wire import Api, Connection, Message
 
-SHARE_HEARTBEAT, STREAMS_HEARTBEAT = (76, 1), (88, 0)
 JOIN, LEAVE = 0, -1
 WAIT = 30
-# In flexible versions: a null string or array, the end of a struct, and a null struct.
-NULL, END, ABSENT = b"\0", b"\0", b"\xff"
-
-
-def integer(value: int) -> bytes:
-    return struct.pack(">i", value)
-
-
-def text(value: str) -> bytes:
-    return bytes([len(value) + 1]) + value.encode()
-
-
-def array(*items: bytes) -> bytes:
-    return bytes([len(items) + 1]) + b"".join(items)
-
-
-def after_text(data: bytes) -> bytes:
-    return data[max(data[0], 1):]
+# A streams member sends null for the lists that have not changed.
+UNCHANGED = dict.fromkeys(("active_tasks", "standby_tasks", "warmup_tasks", "client_tags", "task_offsets", "task_end_offsets"))
 
 
 class Member:
     """Joins, and stays until `leave` or the end of its session."""
-    api: tuple[int, int]
+    api: Api
+    version: int
 
     def __init__(self, bootstrap: str, group: str, name: str, topic: str) -> None:
         self.bootstrap, self.group, self.name, self.topic, self.epoch = bootstrap, group, name, topic, JOIN
         wait_for(f"{name} has an assignment in {group}", lambda: self.is_assigned(self.heartbeat()), WAIT)
 
-    def fields(self) -> bytes:
+    def fields(self) -> Message:
         """The fields of a heartbeat after the epoch."""
         raise NotImplementedError
 
-    def is_assigned(self, rest: bytes) -> bool:
-        """`rest` has the fields of a response after its interval."""
+    def is_assigned(self, response: Message) -> bool:
         raise NotImplementedError
 
-    def heartbeat(self) -> bytes:
-        header = struct.pack(">hhih", *self.api, 1, len(self.name)) + self.name.encode() + END
-        request = header + text(self.group) + text(self.name) + integer(self.epoch) + self.fields() + END
-        with Connection(self.bootstrap) as connection:
-            connection.socket.sendall(integer(len(request)) + request)
-            response = connection.read(struct.unpack(">i", connection.read(4))[0])
-        assert response[9:11] == b"\0\0", response
-        rest = after_text(after_text(response[11:]))
-        self.epoch = struct.unpack(">i", rest[:4])[0]
-        return rest[8:]
+    def heartbeat(self) -> Message:
+        request = {"group_id": self.group, "member_id": self.name, "member_epoch": self.epoch, **self.fields()}
+        host, port = self.bootstrap.rsplit(":", 1)
+        with Connection(host, int(port), client_id=self.name) as connection:
+            response = connection.ask(self.api, self.version, request)
+        assert response["error_code"] == 0, response
+        self.epoch = response["member_epoch"]
+        return response
 
     def leave(self) -> None:
         self.epoch = LEAVE
@@ -60,32 +41,32 @@ class Member:
 
 
 class ShareMember(Member):
-    api = SHARE_HEARTBEAT
+    api = ShareGroupHeartbeat
+    version = 1
 
-    def fields(self) -> bytes:
-        return NULL + array(text(self.topic))
+    def fields(self) -> Message:
+        return {"subscribed": [self.topic]}
 
-    def is_assigned(self, rest: bytes) -> bool:
-        return rest[:1] != ABSENT and rest[1] > 1
+    def is_assigned(self, response: Message) -> bool:
+        return bool(response["assignment"] and response["assignment"]["topics"])
 
 
 class StreamsMember(Member):
     """Its application reads a topic, repartitions it, and has a store."""
-    api = STREAMS_HEARTBEAT
+    api = StreamsGroupHeartbeat
+    version = 0
 
-    def fields(self) -> bytes:
-        start = integer(0) + NULL + NULL
+    def fields(self) -> Message:
         if self.epoch != JOIN:
-            return start + integer(-1) + ABSENT + NULL * 4 + ABSENT + NULL * 3 + b"\0"
-        topology = b"\1" + integer(0) + array(*self.subtopologies()) + END
-        return start + integer(60_000) + topology + array() * 3 + text("process") + ABSENT + array() + NULL * 2 + b"\0"
+            return UNCHANGED
+        return {"rebalance_timeout_ms": 60_000, "topology": {"subtopologies": self.subtopologies()}, "process_id": "process",
+                "task_offsets": None, "task_end_offsets": None}
 
-    def subtopologies(self) -> list[bytes]:
-        repartition, changelog = (text(f"{self.group}-counts-{kind}") for kind in ("repartition", "changelog"))
-        defaults, none = integer(0) + b"\0\0" + array() + END, array()
-        return [text("0") + array(text(self.topic)) + none + none + array(repartition) + none + none + END,
-                text("1") + none + none + array(changelog + defaults) + none + array(repartition + defaults) + none + END]
+    def subtopologies(self) -> list[Message]:
+        repartition = f"{self.group}-counts-repartition"
+        return [{"subtopology_id": "0", "source_topics": [self.topic], "repartition_sink_topics": [repartition]},
+                {"subtopology_id": "1", "state_changelog_topics": [{"name": f"{self.group}-counts-changelog"}],
+                 "repartition_source_topics": [{"name": repartition}]}]
 
-    def is_assigned(self, rest: bytes) -> bool:
-        """No status follows two numbers, and then there are active tasks."""
-        return rest[8] <= 1 and rest[9] > 1
+    def is_assigned(self, response: Message) -> bool:
+        return not response["status"] and bool(response["active_tasks"])
