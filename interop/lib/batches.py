@@ -1,6 +1,9 @@
-"""Record batches with chosen timestamps (magic 2, not compressed)."""
+"""Writes and reads record batches (magic 2, not compressed) with the standard library alone."""
 import struct
 from collections.abc import Sequence
+
+from record_batch import LAYOUT, read_header
+from wire import Reader, unsigned_varint
 
 
 def table() -> list[int]:
@@ -23,63 +26,53 @@ def crc32c(data: bytes) -> int:
 
 
 def varint(value: int) -> bytes:
-    value = value << 1 ^ value >> 63
-    out = b""
-    while value > 127:
-        out += bytes([value & 127 | 128])
-        value >>= 7
-    return out + bytes([value])
+    """Signed numbers are in zigzag encoding."""
+    return unsigned_varint(value << 1 ^ value >> 63)
+
+
+def record(value: bytes, offset_delta: int = 0, timestamp_delta: int = 0) -> bytes:
+    """A record without key and headers."""
+    body = b"\0" + varint(timestamp_delta) + varint(offset_delta) + varint(-1) + varint(len(value)) + value + varint(0)
+    return varint(len(body)) + body
+
+
+def with_header(records: bytes, count: int, attributes: int = 0, timestamps: Sequence[int] = (1,),
+                producer: tuple[int, int, int] = (-1, -1, -1)) -> bytes:
+    """A batch with a correct checksum, whatever `records` contains. `producer` has the id, the epoch and the sequence."""
+    tail = struct.pack(">hiqqqhii", attributes, count - 1, timestamps[0], max(timestamps), *producer, count) + records
+    head = struct.pack(">ibI", -1, 2, crc32c(tail))
+    return struct.pack(">qi", 0, len(head) + len(tail)) + head + tail
 
 
 def batch(timestamps: Sequence[int], producer_id: int = -1, epoch: int = -1, sequence: int = -1, attributes: int = 0) -> bytes:
     """One batch with one record for each timestamp."""
-    records = b""
-    for offset, timestamp in enumerate(timestamps):
-        value = b"value %d" % offset
-        record = (b"\0" + varint(timestamp - timestamps[0]) + varint(offset) + varint(-1)
-                  + varint(len(value)) + value + varint(0))
-        records += varint(len(record)) + record
-    count = len(timestamps)
-    tail = struct.pack(">hiqqqhii", attributes, count - 1, timestamps[0], max(timestamps), producer_id, epoch, sequence,
-                       count) + records
-    head = struct.pack(">ibI", -1, 2, crc32c(tail))
-    return struct.pack(">qi", 0, len(head) + len(tail)) + head + tail
+    records = b"".join(record(b"value %d" % offset, offset, timestamp - timestamps[0])
+                       for offset, timestamp in enumerate(timestamps))
+    return with_header(records, len(timestamps), attributes, timestamps, (producer_id, epoch, sequence))
 
 
 def records_of(data: bytes) -> list[tuple[int, int, int, bytes | None, bytes | None]]:
     """Key and value of each record in uncompressed batches, with the producer's fields of their batch."""
     found = []
-    while len(data) >= 61:
-        length, = struct.unpack_from(">i", data, 8)
-        producer_id, epoch, sequence, count = struct.unpack_from(">qhii", data, 43)
-        reader = Varints(data[61:12 + length])
-        for _ in range(count):
-            reader.varint(), reader.take(1), reader.varint(), reader.varint()
+    while len(data) >= LAYOUT.size:
+        header, size = read_header(data, 0)
+        reader = RecordReader(data[LAYOUT.size:size], version=0, flexible=False)
+        for _ in range(header.count):
+            # Length, attributes, and the deltas of timestamp and offset.
+            reader.signed(), reader.take(1), reader.signed(), reader.signed()
             key, value = reader.sized(), reader.sized()
-            assert reader.varint() == 0, "headers"
-            found.append((producer_id, epoch, sequence, key, value))
-        data = data[12 + length:]
+            assert reader.signed() == 0, "headers"
+            found.append((*header.producer, key, value))
+        data = data[size:]
     return found
 
 
-class Varints:
-    def __init__(self, data: bytes) -> None:
-        self.data, self.at = data, 0
-
-    def take(self, count: int) -> bytes:
-        self.at += count
-        return self.data[self.at - count:self.at]
-
-    def varint(self) -> int:
-        value, shift = 0, 0
-        while True:
-            byte = self.take(1)[0]
-            value |= (byte & 127) << shift
-            shift += 7
-            if byte < 128:
-                return value >> 1 ^ -(value & 1)
+class RecordReader(Reader):
+    def signed(self) -> int:
+        value = self.varint()
+        return value >> 1 ^ -(value & 1)
 
     def sized(self) -> bytes | None:
         """-1 is null."""
-        length = self.varint()
+        length = self.signed()
         return None if length < 0 else self.take(length)

@@ -74,6 +74,14 @@ def parse(text: str) -> list[Field]:
     return root
 
 
+def unsigned_varint(value: int) -> bytes:
+    out = b""
+    while value > 127:
+        out += bytes([value & 127 | 128])
+        value >>= 7
+    return out + bytes([value])
+
+
 class Writer:
     def __init__(self, version: int, flexible: bool) -> None:
         self.out, self.version, self.flexible = io.BytesIO(), version, flexible
@@ -82,10 +90,7 @@ class Writer:
         self.out.write(struct.pack(NUMBERS[kind], value))
 
     def varint(self, value: int) -> None:
-        while value > 127:
-            self.out.write(bytes([value & 127 | 128]))
-            value >>= 7
-        self.out.write(bytes([value]))
+        self.out.write(unsigned_varint(value))
 
     def length(self, length: int, short: bool) -> None:
         """Writes the length of a text, of bytes or of an array; -1 stands for null."""

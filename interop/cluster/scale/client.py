@@ -1,9 +1,13 @@
-"""The few requests that the measurements need, in old versions without tagged fields."""
+"""The few requests that the measurements need, in old versions without tagged fields.
+
+They do not use `wire`, whose time for 100,000 partitions would be a large part of the measured steps."""
 import socket
 import struct
 import time
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
+
+from batches import record, with_header
 
 # Maximum time for one step, in seconds.
 PATIENCE = 600
@@ -25,22 +29,9 @@ def text(value: str) -> bytes:
     return struct.pack(">h", len(value)) + value.encode()
 
 
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
-
-
 def batch(sequence: int) -> bytes:
     """One record of 100 bytes from an idempotent producer."""
-    body = bytes([0, 0, 0, 1]) + b"\xc8\x01" + b"x" * 100 + bytes([0])
-    record = bytes([len(body) << 1 & 127 | 128, len(body) >> 6]) + body
-    now = int(time.time() * 1000)
-    checked = struct.pack(">hiqqqhii", 0, 0, now, now, 1, 0, sequence, 1) + record
-    return struct.pack(">qiibI", 0, 9 + len(checked), -1, 2, crc32c(checked)) + checked
+    return with_header(record(b"x" * 100), 1, timestamps=[int(time.time() * 1000)], producer=(1, 0, sequence))
 
 
 class Response:
@@ -103,10 +94,10 @@ class Client:
 
     def write(self, partitions: Iterable[Partition], offset: int, acks: int = 1) -> None:
         """Writes one record to each partition, which must get this offset."""
-        record, left = batch(offset), list(partitions)
+        data, left = batch(offset), list(partitions)
         while left:
             request, left = left[:PARTITIONS_IN_REQUEST], left[PARTITIONS_IN_REQUEST:]
-            self.send(PRODUCE, produce_request(request, record, acks))
+            self.send(PRODUCE, produce_request(request, data, acks))
             for partition, code, got in produce_response(self.receive()):
                 if code in RETRIED:
                     left.append(partition)
@@ -114,10 +105,10 @@ class Client:
                     assert (code, got) == (0, offset), f"writing to {partition}: error {code}, offset {got}"
 
 
-def produce_request(partitions: list[Partition], record: bytes, acks: int) -> bytes:
+def produce_request(partitions: list[Partition], data: bytes, acks: int) -> bytes:
     topics: dict[str, list[bytes]] = {}
     for topic, number in partitions:
-        topics.setdefault(topic, []).append(struct.pack(">ii", number, len(record)) + record)
+        topics.setdefault(topic, []).append(struct.pack(">ii", number, len(data)) + data)
     parts = (text(topic) + struct.pack(">i", len(batches)) + b"".join(batches) for topic, batches in topics.items())
     return struct.pack(">hhii", -1, acks, PATIENCE * 1000, len(topics)) + b"".join(parts)
 

@@ -6,9 +6,10 @@ names the binary. 100,000 partitions need 900,000 inodes and 4 GB.
 """
 import time
 
-from client import PATIENCE, Partition, states
+# This import comes first, because it adds the shared library to the path.
 from measuring import Cluster, is_whole, measured_cluster
 
+from client import PATIENCE, Partition, states
 from wait import wait_for
 
 ACKS_ALL = -1

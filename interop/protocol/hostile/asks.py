@@ -1,13 +1,11 @@
 """Requests of the suite itself: API versions, settings of the broker, topics, ACLs."""
-import struct
 import time
 
 import messages
+from batches import batch, record, with_header
 from logins import ATTACKER, HONEST, connected
 from secured import Login
 from wire import Api, Connection
-
-from batches import batch, crc32c, varint
 
 TOPIC, GROUP, TRANSACTIONAL_ID = 2, 3, 5
 ALL, READ, WRITE = 2, 3, 4
@@ -69,10 +67,7 @@ def create(connection, name, partitions=1, configs=()):
 
 def batch_of(size):
     """A batch with one record, which has a value of `size` bytes."""
-    value = b"\0\0\0\1" + varint(size) + b"x" * size + b"\0"
-    tail = struct.pack(">hiqqqhii", 0, 0, 1, 1, -1, -1, -1, 1) + varint(len(value)) + value
-    head = struct.pack(">ibI", -1, 2, crc32c(tail))
-    return struct.pack(">qi", 0, len(head) + len(tail)) + head + tail
+    return with_header(record(b"x" * size), 1)
 
 
 def produce(connection, name, partition, records):

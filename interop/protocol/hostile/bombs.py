@@ -2,7 +2,8 @@
 import struct
 import zlib
 
-from batches import crc32c, varint
+from batches import varint, with_header
+from wire import unsigned_varint
 
 MB = 1 << 20
 
@@ -29,7 +30,7 @@ def snappy(prefix, zeros):
     def block(literal, count):
         # A literal with a zero behind it, then copies of 64 bytes from one byte before.
         literal += bytes(1)
-        data = length(len(literal) - 1 + count) + bytes([len(literal) - 1 << 2]) + literal
+        data = unsigned_varint(len(literal) - 1 + count) + bytes([len(literal) - 1 << 2]) + literal
         copies, rest = divmod(count - 1, 64)
         data += bytes([63 << 2 | 2, 1, 0]) * copies
         return data + (bytes([rest - 1 << 2 | 2, 1, 0]) if rest else b"")
@@ -38,14 +39,6 @@ def snappy(prefix, zeros):
         out += struct.pack(">i", len(data)) + data
         prefix, zeros = b"", zeros - chunk
     return out
-
-
-def length(number):
-    out = b""
-    while number > 127:
-        out += bytes([number & 127 | 128])
-        number >>= 7
-    return out + bytes([number])
 
 
 def lz4(prefix, zeros):
@@ -121,22 +114,16 @@ def batch(codec, shape, zeros_max):
     number, pack, most = CODECS[codec]
     zeros = min(most, zeros_max) // 2 * 2
     prefix, count = SHAPES[shape](zeros)
-    return wrapped(number, pack(prefix, zeros), count)
-
-
-def wrapped(codec, packed, count):
-    tail = struct.pack(">hiqqqhii", codec, count - 1, 1, 1, -1, -1, -1, count) + packed
-    head = struct.pack(">ibI", -1, 2, crc32c(tail))
-    return struct.pack(">qi", 0, len(head) + len(tail)) + head + tail
+    return with_header(pack(prefix, zeros), count, number)
 
 
 def lies():
     """Compressed data whose header announces more than there is."""
-    yield wrapped(2, b"\xff\xff\xff\xff\x0f" + bytes(100), 1)
-    yield wrapped(2, b"\x82SNAPPY\0" + struct.pack(">iii", 1, 1, 2**31 - 1) + bytes(100), 1)
-    yield wrapped(2, b"\x82SNAPPY\0" + struct.pack(">iii", 1, 1, 20) + b"\xff\xff\xff\xff\x07" + bytes(15), 1)
-    yield wrapped(4, zstd(b"\0", 1 << 20, 0xA8), 1)
-    yield wrapped(4, b"\x28\xb5\x2f\xfd\xe0" + struct.pack("<Q", 2**62) + bytes(64), 1)
-    yield wrapped(3, b"\x04\x22\x4d\x18\x60\x70\x73" + struct.pack("<I", 0x7FFFFFFF) + bytes(100), 1)
-    yield wrapped(0, b"\xff\xff\xff\xff\x0f" + bytes(100), 2**31 - 1)
-    yield wrapped(0, varint(2**31 - 1) + bytes(100), 1)
+    yield with_header(b"\xff\xff\xff\xff\x0f" + bytes(100), 1, attributes=2)
+    yield with_header(b"\x82SNAPPY\0" + struct.pack(">iii", 1, 1, 2**31 - 1) + bytes(100), 1, attributes=2)
+    yield with_header(b"\x82SNAPPY\0" + struct.pack(">iii", 1, 1, 20) + b"\xff\xff\xff\xff\x07" + bytes(15), 1, attributes=2)
+    yield with_header(zstd(b"\0", 1 << 20, 0xA8), 1, attributes=4)
+    yield with_header(b"\x28\xb5\x2f\xfd\xe0" + struct.pack("<Q", 2**62) + bytes(64), 1, attributes=4)
+    yield with_header(b"\x04\x22\x4d\x18\x60\x70\x73" + struct.pack("<I", 0x7FFFFFFF) + bytes(100), 1, attributes=3)
+    yield with_header(b"\xff\xff\xff\xff\x0f" + bytes(100), 2**31 - 1)
+    yield with_header(varint(2**31 - 1) + bytes(100), 1)
