@@ -4,6 +4,7 @@ A line is `name type versions [null VERSIONS] [= default]`. `[]` after the type 
 struct of the indented lines below it, `[]` after a name an array of such structs. `tag N` is a tagged field.
 Written by hand from the protocol's documentation, so that the suites do not share errors with Klamm's codec.
 """
+import base64
 import dataclasses
 import io
 import socket
@@ -72,6 +73,11 @@ def parse(text: str) -> list[Field]:
         (stack[-1][1] if stack else root).append(field)
         stack.append((indent, field.fields))
     return root
+
+
+def text_of(identifier: uuid.UUID) -> str:
+    """An id as Kafka writes it in keys and in the names of files."""
+    return base64.urlsafe_b64encode(identifier.bytes).decode().rstrip("=")
 
 
 def unsigned_varint(value: int) -> bytes:

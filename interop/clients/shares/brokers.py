@@ -1,5 +1,4 @@
 """Sends the requests of share groups to a cluster, with names in place of topic ids."""
-import base64
 import itertools
 import time
 import uuid
@@ -13,6 +12,7 @@ from administration import GROUP, alter
 from connection import Connection
 from messages import ALL
 from wait import wait_for
+from wire import Message, text_of
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 BATCH_OPTIMIZED, RECORD_LIMIT = 0, 1
@@ -28,14 +28,9 @@ SETTINGS = ("group.share.assignment.interval.ms=0", "group.share.assignor.offloa
             "group.share.max.record.lock.duration.ms=1800000", "group.share.record.lock.duration.ms=1800000",
             "auto.create.topics.enable=false", "klamm.group.share.rebalance.heartbeat.interval.ms=3600000")
 
-Message = dict[str, Any]
 # Key, value and headers.
 Record = tuple[bytes | None, bytes | None, list[tuple[str, bytes]]]
 PLAIN: Record = (None, b"value", [])
-
-
-def text_of(identifier: uuid.UUID) -> str:
-    return base64.urlsafe_b64encode(identifier.bytes).decode().rstrip("=")
 
 
 def member_id(name: str) -> str:

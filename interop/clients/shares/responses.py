@@ -12,12 +12,12 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from brokers import (ACCEPT, CLOSE, GAP, NOT_READY, OF_SHARE, OF_TRANSACTION, OPEN, PLAIN, REJECT, RELEASE, RENEW, SETTINGS,
-                     Broker, Message, Session, acknowledgements, batch, counts_of, member_id)
+                     Broker, Session, acknowledgements, batch, counts_of, member_id)
 from nodes import AUTHORIZER, KAFKA, KLAMM, single_node
 from messages import ALL
 from record_batch import read_header
 from wait import wait_for
-from wire import Closed
+from wire import Closed, Message
 
 # Seconds after each request, in the attempts of a seed.
 PAUSES = (0, 0.03, 0.15)

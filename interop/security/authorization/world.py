@@ -2,21 +2,19 @@
 
 Each set of rights belongs to one loopback address, so one principal is enough. Rights are given on the prefix `own`; resources
 that begin with `other` exist as well, and those that end with `absent` do not."""
-import base64
 import contextlib
 import dataclasses
 import pathlib
 import socket
 import uuid
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any
 
 from batches import batch
 from nodes import AUTHORIZER, FEW_PARTITIONS, SHARE_GROUPS, Cluster, Program
 from schemas import APIS
 from secured import PLAIN, jaas, password
 from wait import wait_for
-from wire import Connection
+from wire import Connection, Message, text_of
 
 RESOURCE_TYPES = {"Topic": 2, "Group": 3, "Cluster": 4, "TransactionalId": 5, "DelegationToken": 6, "User": 7}
 OPERATIONS = {name: code for code, name in enumerate((
@@ -41,8 +39,6 @@ SETTINGS = (
     f"offsets.commit.timeout.ms={PATIENCE_S * 1000}", "delegation.token.secret.key=key", "sasl.enabled.mechanisms=PLAIN",
     "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
     "listener.name.sasl.plain.sasl.jaas.config=" + jaas(PLAIN, user_admin=password("admin"), user_user=password("user")))
-
-Message = dict[str, Any]
 
 
 class WithSasl(Cluster):
@@ -178,7 +174,7 @@ class World:
 
     def create_share_groups(self) -> None:
         """They have no members. Two have state in both topics, and one in none."""
-        key = "own:" + base64.urlsafe_b64encode(self.ids["own"].bytes).decode().rstrip("=") + ":0"
+        key = f"own:{text_of(self.ids['own'])}:0"
         self.admin.until(lambda answer: answer["coordinators"][0]["error_code"] == 0, "FindCoordinator", key_type=2,
                          coordinator_keys=[key])
         for group, names in (("own-shares", TOPICS), ("own-shares-too", TOPICS), ("own-shares-none", ())):

@@ -1,8 +1,6 @@
 """Requests to a cluster whose nodes stop and start, and the settings that make it tier segments within seconds."""
-import base64
 import contextlib
 import time
-import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -41,10 +39,6 @@ def quick_settings(replicas: int) -> list[str]:
 def segments_of(size: int) -> dict[str, str]:
     """The setting for segments of this size, which may be below the minimum of segment.bytes."""
     return {"segment.bytes" if size >= 1 << 20 else "internal.segment.bytes": str(size)}
-
-
-def text_of(identifier: uuid.UUID) -> str:
-    return base64.urlsafe_b64encode(identifier.bytes).decode().rstrip("=")
 
 
 class Record(NamedTuple):

@@ -6,7 +6,7 @@ import uuid
 from kafka.partitioner.default import murmur2
 
 import wire
-from brokers import Brokers, text_of
+from brokers import Brokers
 from stores import PREFIX
 
 METADATA_TOPIC = "__remote_log_metadata"
@@ -88,7 +88,7 @@ def segments(brokers: Brokers, topic: str | None = None) -> list[Segment]:
             if kind is ADDED:
                 assert event["state"] == COPYING, f"{place}: {event}"
                 found.setdefault(event["id"], Segment(
-                    event["topic"], text_of(event["topic_id"]), event["partition"], text_of(event["id"]),
+                    event["topic"], wire.text_of(event["topic_id"]), event["partition"], wire.text_of(event["id"]),
                     range(event["first"], event["last"] + 1), event["size"], event["max_timestamp"],
                     {entry["epoch"]: entry["offset"] for entry in event["epochs"]}, event["broker"]))
             segment, state = found[event["id"]], event["state"]

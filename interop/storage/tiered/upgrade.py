@@ -13,11 +13,12 @@ from typing import Any
 
 import numbered
 from administration import acls, allow
-from brokers import TIERED, Brokers, check_no_panic, quick_settings, segments_of, text_of
+from brokers import TIERED, Brokers, check_no_panic, quick_settings, segments_of
 from nodes import AUTHORIZER, CLUSTER_ID, KLAMM, Cluster, single_node
 from restore import TOPICS, VALUE_BYTES, bucket_options, commit, of_coordinator, restore, wait_for_point
 from stores import BACKUP, Minio, bucket_settings
 from wait import wait_for
+from wire import text_of
 
 ARCHIVES = pathlib.Path(__file__).with_name("data")
 TOPIC, GROUP = TOPICS[0], "billing"
