@@ -1,7 +1,10 @@
-"""Requests that store settings, ACLs, users and quotas in the metadata."""
+"""Requests that store topics, settings, ACLs, users and quotas in the metadata."""
 import hashlib
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from connection import Connection
+from served import wait_for_leader
 from wait import wait_for
 
 TOPIC, BROKER, GROUP, CLIENT_METRICS = 2, 4, 32, 16
@@ -11,6 +14,28 @@ OPERATIONS = {name: code for code, name in enumerate(
     ("All", "Read", "Write", "Create", "Delete", "Alter", "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs"), 2)}
 RESOURCES = {"Topic": 2, "Group": 3, "Cluster": 4, "TransactionalId": 5}
 ANY, LITERAL, PREFIXED, ALLOW = 1, 3, 4, 3
+
+
+def new_topic(name: str, partitions: int = 1, settings: Mapping[str, str] | None = None, replicas: int = 1) -> dict[str, Any]:
+    """A topic in CreateTopics whose replicas the controller places."""
+    return {"name": name, "num_partitions": partitions, "replication_factor": replicas, "assignments": [],
+            "configs": [{"name": key, "value": value} for key, value in (settings or {}).items()]}
+
+
+def placed_topic(name: str, replicas: Sequence[Sequence[int]], settings: Mapping[str, str] | None = None) -> dict[str, Any]:
+    """The same with these brokers for each partition."""
+    assignments = [{"partition_index": index, "broker_ids": list(brokers)} for index, brokers in enumerate(replicas)]
+    return new_topic(name, -1, settings, -1) | {"assignments": assignments}
+
+
+def create_topics(connection: Connection, *topics: dict[str, Any]) -> None:
+    """Returns when all partitions have leaders."""
+    answer = connection.ask("CreateTopics", timeout_ms=60_000, validate_only=False, topics=list(topics))
+    for created in answer.topics:
+        assert created.error_code == 0, (created.name, created.error_code, created.error_message)
+    for topic in topics:
+        for partition in range(len(topic["assignments"]) or topic["num_partitions"]):
+            wait_for_leader(connection, topic["name"], partition)
 
 
 def acls(connection: Connection) -> set[tuple]:

@@ -5,11 +5,12 @@ import pathlib
 import tempfile
 from collections.abc import Iterator
 
+from administration import create_topics, new_topic
 from certificates import Authority
 from connection import Connection
 from nodes import Cluster
 from secured import Login, lines, store
-from served import LATEST, list_offset, wait_for_leader
+from served import LATEST, list_offset
 
 PARTITIONS = 6
 # The clients prefer different ciphers.
@@ -33,11 +34,7 @@ class Broker:
     def topic(self, records: int) -> Iterator[str]:
         """A new topic. At the end it must have this number of records, and is deleted."""
         name = f"bench-{next(self.numbers)}"
-        created = self.connection.ask("CreateTopics", timeout_ms=60_000, validate_only=False, topics=[
-            {"name": name, "num_partitions": PARTITIONS, "replication_factor": 1, "assignments": [], "configs": []}])
-        assert created.topics[0].error_code == 0, created
-        for partition in range(PARTITIONS):
-            wait_for_leader(self.connection, name, partition)
+        create_topics(self.connection, new_topic(name, PARTITIONS))
         yield name
         stored = sum(list_offset(self.connection, name, partition, LATEST)[0] for partition in range(PARTITIONS))
         assert stored == records, f"the broker has {stored} records, not {records}"

@@ -8,14 +8,14 @@ import threading
 from collections.abc import Iterator
 
 from confluent_kafka import Producer
-from confluent_kafka.admin import AdminClient, NewTopic
 
 import served
+from administration import create_topics, new_topic
 from connection import Connection
 from nodes import FEW_PARTITIONS, KAFKA, KLAMM, Cluster
 from relay import carry
 from topic_values import topic_values
-from wait import PATIENCE, wait_for
+from wait import PATIENCE
 
 SETTINGS = (*FEW_PARTITIONS, "auto.create.topics.enable=false", "inter.broker.listener.name=PLAINTEXT",
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,PROXIED:PLAINTEXT,CONTROLLER:PLAINTEXT",
@@ -74,13 +74,8 @@ class Broker(Cluster):
         return {"bootstrap.servers": self.bootstrap, **NO_PUSH, **(more or {})}
 
     def create(self, partitions: int, *topics: str) -> None:
-        admin = AdminClient(self.settings())
-        for created in admin.create_topics([NewTopic(topic, partitions, 1) for topic in topics]).values():
-            created.result(PATIENCE)
         with Connection(self.bootstrap) as connection:
-            wait_for(f"all partitions of {topics} have a leader", lambda: all(
-                served.ask_offset(connection, topic, partition, served.LATEST, 0).error_code == 0
-                for topic in topics for partition in range(partitions)))
+            create_topics(connection, *(new_topic(topic, partitions) for topic in topics))
 
     def values(self, topic: str, partitions: int, isolation: str = "read_committed") -> list[list[str]]:
         return topic_values(self.bootstrap, topic, partitions, isolation, NO_PUSH)

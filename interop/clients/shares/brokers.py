@@ -8,7 +8,7 @@ from typing import Any, Self
 from kafka.record.default_records import DefaultRecordBatchBuilder
 
 import wire
-from administration import GROUP, alter
+from administration import GROUP, alter, placed_topic
 from connection import Connection
 from messages import ALL
 from wait import wait_for
@@ -83,10 +83,8 @@ class Broker:
 
     def create(self, topic: str, replicas: Sequence[Sequence[int]] = ((1,),), settings: Mapping[str, str] | None = None) -> None:
         """Creates a topic with these replicas of its partitions, and waits for its leaders."""
-        made = self.plain.ask("CreateTopics", timeout_ms=60_000, validate_only=False, topics=[{
-            "name": topic, "num_partitions": -1, "replication_factor": -1,
-            "assignments": [{"partition_index": index, "broker_ids": list(nodes)} for index, nodes in enumerate(replicas)],
-            "configs": [{"name": name, "value": value} for name, value in (settings or {}).items()]}]).topics[0]
+        made = self.plain.ask("CreateTopics", timeout_ms=60_000, validate_only=False,
+                              topics=[placed_topic(topic, replicas, settings)]).topics[0]
         assert made.error_code == 0, made
         self.ids[topic] = made.topic_id
         for partition in range(len(replicas)):

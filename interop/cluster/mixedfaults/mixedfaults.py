@@ -15,6 +15,7 @@ import time
 from collections.abc import Callable, Collection
 
 from admin import REQUEST_MS, Admin, GaveUp
+from administration import new_topic
 from check import check
 from clients import Clients
 from cluster import BROKERS, Cluster
@@ -72,9 +73,7 @@ class Run:
 
     def create_topics(self) -> object:
         """Returns what is in the way."""
-        topics = [{"name": topic, "num_partitions": PARTITIONS, "replication_factor": REPLICAS, "assignments": [],
-                   "configs": [{"name": name, "value": value} for name, value in settings.items()]}
-                  for topic, settings in TOPICS.items()]
+        topics = [new_topic(topic, PARTITIONS, settings, REPLICAS) for topic, settings in TOPICS.items()]
         answer = self.admin.ask(BROKERS[0], "CreateTopics", 5, topics=topics, timeout_ms=REQUEST_MS, validate_only=False)
         if not answer:
             return "no response to CreateTopics"

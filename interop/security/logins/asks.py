@@ -8,10 +8,10 @@ from typing import Any
 
 from kafka.record import MemoryRecordsBuilder
 
+import administration
 from connection import Connection, NotAuthenticated
 from sasl import HASHES
 from secured import SCRAM_256, SCRAM_512, Login
-from served import wait_for_leader
 from wait import wait_for
 
 TOPIC_AUTHORIZATION_FAILED, UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED = 29, 33, 34, 58
@@ -36,11 +36,7 @@ def ask_bytes(connection: Connection, key: int, version: int, body: bytes) -> by
 
 def create_topics(admin: Connection, *names: str) -> None:
     """Each has one partition with one replica."""
-    answer = admin.ask("CreateTopics", timeout_ms=60_000, validate_only=False, topics=[
-        {"name": name, "num_partitions": 1, "replication_factor": 1, "assignments": [], "configs": []} for name in names])
-    assert all(topic.error_code == 0 for topic in answer.topics), answer
-    for name in names:
-        wait_for_leader(admin, name, 0)
+    administration.create_topics(admin, *map(administration.new_topic, names))
 
 
 def produce(connection: Connection, topic: str, value: bytes = b"value", later_ms: int = 0) -> Any:

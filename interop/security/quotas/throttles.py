@@ -13,6 +13,7 @@ from typing import Any
 from kafka.protocol.api_header import ResponseClassRegistry
 from kafka.record import MemoryRecordsBuilder
 
+from administration import new_topic
 from connection import Connection, build
 from wait import wait_for
 
@@ -65,9 +66,7 @@ def limit(admin: Connection, entity: Entity, key: str, value: float | None) -> N
 
 
 def topics(**partitions: int) -> dict[str, Any]:
-    return {"timeout_ms": 30_000, "validate_only": False, "topics": [
-        {"name": name, "num_partitions": count, "replication_factor": 1, "assignments": [], "configs": []}
-        for name, count in partitions.items()]}
+    return {"timeout_ms": 30_000, "validate_only": False, "topics": [new_topic(name, count) for name, count in partitions.items()]}
 
 
 def produce(topic: str, size: int, acks: int = -1) -> dict[str, Any]:

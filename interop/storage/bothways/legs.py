@@ -7,6 +7,7 @@ import groups
 import open_transactions
 import served
 import workload
+from administration import create_topics, new_topic
 from compare import differences
 from connection import Connection
 from dump import dump
@@ -74,7 +75,7 @@ def follow(folder, who, life, left, how):
         for topic in gone:
             workload.delete_topic(connection, topic)
         made = f"made-by-{who}-{life.round}"
-        workload.create_topics(connection, {made: (2, {"retention.ms": "-1"})})
+        create_topics(connection, new_topic(made, 2, {"retention.ms": "-1"}))
         workload.change_settings(connection)
         remember(folder, connection, who, life)
         new = {made} | INTERNAL - {*found.topics}

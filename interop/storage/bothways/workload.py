@@ -9,7 +9,7 @@ import confluent_kafka
 
 import groups
 import served
-from administration import BROKER, TOPIC, alter, configure, restrict
+from administration import BROKER, TOPIC, alter, configure, create_topics, new_topic, restrict
 from batch import Sequence
 from jvm import tool
 from topics import CODECS, COMPACTED, HOUR, LONG_AGO, MANY, RECENTLY, RETAINED, TOPICS
@@ -36,18 +36,6 @@ class Life:
     # What the last broker served, and what it answered to administrators.
     served: object = None
     told: dict = dataclasses.field(default_factory=dict)
-
-
-def create_topics(connection, topics):
-    answer = connection.ask("CreateTopics", timeout_ms=30_000, validate_only=False, topics=[
-        {"name": name, "num_partitions": partitions, "replication_factor": 1, "assignments": [],
-         "configs": [{"name": key, "value": value} for key, value in settings.items()]}
-        for name, (partitions, settings) in topics.items()])
-    for topic in answer.topics:
-        assert topic.error_code == 0, (topic.name, topic.error_code, topic.error_message)
-    for name, (partitions, _) in topics.items():
-        for partition in range(partitions):
-            served.wait_for_leader(connection, name, partition)
 
 
 def delete_topic(connection, name):
@@ -131,7 +119,8 @@ def check_sequences(connection, life):
 
 def fill(connection, bootstrap, life, seed):
     """Creates and fills all topics through the first broker, with APIs that Kafka and Klamm serve."""
-    create_topics(connection, TOPICS | (MANY if life.many else {}))
+    topics = TOPICS | (MANY if life.many else {})
+    create_topics(connection, *(new_topic(name, partitions, settings) for name, (partitions, settings) in topics.items()))
     begin_sequences(connection, life)
     write_everywhere(bootstrap, life, seed)
     sender = producer(bootstrap)

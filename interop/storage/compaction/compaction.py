@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterable
 
 import partition
 import workload
+from administration import create_topics, new_topic
 from connection import Connection
 from folder import Folder
 from nodes import free_port
@@ -53,7 +54,7 @@ def fill(folder: Folder, seed: str, steps: int, is_new: bool) -> None:
     try:
         if is_new:
             with Connection(broker.bootstrap) as connection:
-                workload.create_topics(connection)
+                create_topics(connection, *(new_topic(name, 1, settings) for name, settings in workload.TOPICS.items()))
         left_open = workload.write(broker.bootstrap, seed, steps, is_first=is_new)
         workload.write_many_keys(broker.bootstrap, seed)
     finally:

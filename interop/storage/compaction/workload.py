@@ -10,8 +10,6 @@ from collections.abc import Iterator
 import confluent_kafka
 from kafka.record.legacy_records import LegacyRecordBatchBuilder
 
-from connection import Connection
-
 # Minimum age of timestamps at the time of the cleaning. Batches with a delete horizon store them relative to that
 # time, in the same number of bytes for some hours, and the sizes decide which segments are joined.
 HOUR = 3_600_000
@@ -42,15 +40,6 @@ TOPICS = {
 }
 TRANSACTIONAL = ["short-retention", "long-retention", "gzip", "stamped"]
 PLAIN = ["lagging", "overdue", "never-due", "old-format"]
-
-
-def create_topics(connection: Connection) -> None:
-    answer = connection.ask("CreateTopics", timeout_ms=30_000, validate_only=False, topics=[
-        {"name": name, "num_partitions": 1, "replication_factor": 1, "assignments": [],
-         "configs": [{"name": key, "value": value} for key, value in settings.items()]}
-        for name, settings in TOPICS.items()])
-    for topic in answer.topics:
-        assert topic.error_code == 0, (topic.name, topic.error_code, topic.error_message)
 
 
 @dataclasses.dataclass

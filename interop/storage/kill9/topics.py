@@ -2,6 +2,7 @@
 import threading
 import time
 
+from administration import new_topic
 from connection import Connection
 
 TOPIC_ALREADY_EXISTS, UNKNOWN_TOPIC_OR_PARTITION = 36, 3
@@ -49,8 +50,7 @@ class Topics(threading.Thread):
 
     @staticmethod
     def create(connection, name):
-        answer = connection.ask("CreateTopics", timeout_ms=10_000, validate_only=False, topics=[
-            {"name": name, "num_partitions": 3, "replication_factor": 1, "assignments": [], "configs": []}])
+        answer = connection.ask("CreateTopics", timeout_ms=10_000, validate_only=False, topics=[new_topic(name, 3)])
         return answer.topics[0].error_code
 
     @staticmethod

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka.record.memory_records import MemoryRecords
 
-from administration import TOPIC, alter
+from administration import TOPIC, alter, placed_topic
 from connection import Connection
 from nodes import Node
 from panics import panics_in
@@ -149,11 +149,9 @@ class Brokers:
         """Every partition has a replica on these nodes, or on all, and they take turns as leaders."""
         nodes = list(replicas or self.nodes)
         self.wait_for_all()
-        assignments = [{"partition_index": index, "broker_ids": nodes[index % len(nodes):] + nodes[:index % len(nodes)]}
-                       for index in range(partitions)]
-        checked(self.to().ask("CreateTopics", timeout_ms=50_000, validate_only=False, topics=[{
-            "name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": assignments,
-            "configs": [{"name": name, "value": value} for name, value in settings.items()]}]).topics[0])
+        rotated = [nodes[index % len(nodes):] + nodes[:index % len(nodes)] for index in range(partitions)]
+        checked(self.to().ask("CreateTopics", timeout_ms=50_000, validate_only=False,
+                              topics=[placed_topic(topic, rotated, settings)]).topics[0])
 
     def configure(self, topic: str, settings: dict[str, str]) -> None:
         """Changes settings, and waits until all nodes have them."""
