@@ -4,13 +4,12 @@ import dataclasses
 import hashlib
 import pathlib
 import random
-import time
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, Self
 
 from kafka.record import MemoryRecords
-from kafka.record.default_records import DefaultRecordBatchBuilder
 
+import producing
 import served
 from administration import TOPIC, alter
 from brokers import EARLIEST, LATEST, NODES, Brokers, NotReady
@@ -146,15 +145,12 @@ class Topic:
             ask_coordinator(self.brokers, by.transactional_id, "AddPartitionsToTxn", 3,
                             v3_and_below_transactional_id=by.transactional_id, v3_and_below_producer_id=by.id,
                             v3_and_below_producer_epoch=by.epoch, v3_and_below_topics=[{"name": self.name, "partitions": [0]}])
-        builder = DefaultRecordBatchBuilder(2, codec, bool(by.transactional_id), by.id, by.epoch, by.sequence, 1 << 30)
-        records, now = [], int(time.time() * 1000)
-        for index, key in enumerate(map(str.encode, keys)):
-            value = None if size is None else self.value(size)
-            builder.append(index, now, key, value, [])
-            records.append(Written(line_of(self.end + index, key, value), value is None))
-        data = [{"name": self.name, "partition_data": [{"index": 0, "records": bytes(builder.build())}]}]
+        pairs = [(key.encode(), None if size is None else self.value(size)) for key in keys]
+        records = [Written(line_of(self.end + index, key, value), value is None) for index, (key, value) in enumerate(pairs)]
+        data = producing.batch([(key, value, []) for key, value in pairs], codec, (by.id, by.epoch, by.sequence),
+                               is_transactional=bool(by.transactional_id))
         answer = self.brokers.of_leader(self.name, 0, "Produce", 11, transactional_id=by.transactional_id, acks=-1,
-                                        timeout_ms=50_000, topic_data=data)
+                                        timeout_ms=50_000, topic_data=producing.topic_data(self.name, 0, data))
         assert answer.base_offset == self.end, f"{self.name}: a batch has offset {answer.base_offset} instead of {self.end}"
         self.written += records
         self.end += len(records)

@@ -4,11 +4,11 @@ import contextlib
 import threading
 
 from confluent_kafka import Producer
-from kafka.record import MemoryRecordsBuilder
 
 from broker import Broker
 from connection import Connection
 from formats import json_lines
+from producing import batch_of_values
 from programs import Program, rust
 from wait import PATIENCE, wait_for
 
@@ -65,11 +65,8 @@ def producer_memory(broker: Broker) -> str:
 
 def write_backlog(broker: Broker, topic: str) -> None:
     """Sends the same batch again and again, which is much faster than a producer."""
-    builder = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=MIB)
-    for _ in range(BATCH_RECORDS):
-        builder.append(None, None, b"tiny")
-    builder.close()
-    partitions = [{"index": index, "records": bytes(builder.buffer())} for index in range(PARTITIONS)]
+    data = batch_of_values([b"tiny"] * BATCH_RECORDS)
+    partitions = [{"index": index, "records": data} for index in range(PARTITIONS)]
     with Connection(broker.bootstrap) as connection:
         for _ in range(BATCHES):
             connection.ask("Produce", 9, acks=1, timeout_ms=60_000, transactional_id=None,

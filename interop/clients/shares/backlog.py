@@ -11,10 +11,11 @@ import time
 
 from confluent_kafka import Producer
 
-from brokers import Broker, Record, Session, batch
+from brokers import Broker, Session
 from jobs import Worker
 from kills import NODES, SETTINGS
 from nodes import KLAMM, Cluster, single
+from producing import Record, batch
 from wait import wait_for
 
 SCHEDULED = {"share.auto.offset.reset": "earliest", "klamm.share.schedule.enable": "true"}

@@ -1,16 +1,14 @@
 """Sends the requests of share groups to a cluster, with names in place of topic ids."""
 import itertools
-import time
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Self
-
-from kafka.record.default_records import DefaultRecordBatchBuilder
 
 import wire
 from administration import GROUP, alter, placed_topic
 from connection import Connection
 from messages import ALL
+from producing import Record, topic_data
 from wait import wait_for
 from wire import Message, text_of
 
@@ -28,21 +26,11 @@ SETTINGS = ("group.share.assignment.interval.ms=0", "group.share.assignor.offloa
             "group.share.max.record.lock.duration.ms=1800000", "group.share.record.lock.duration.ms=1800000",
             "auto.create.topics.enable=false", "klamm.group.share.rebalance.heartbeat.interval.ms=3600000")
 
-# Key, value and headers.
-Record = tuple[bytes | None, bytes | None, list[tuple[str, bytes]]]
 PLAIN: Record = (None, b"value", [])
 
 
 def member_id(name: str) -> str:
     return text_of(uuid.uuid5(uuid.NAMESPACE_OID, name))
-
-
-def batch(records: Sequence[Record], codec: int = 0, producer: tuple[int, int, int] = (-1, -1, -1)) -> bytes:
-    """With a producer's id, epoch and sequence, the batch is transactional."""
-    builder = DefaultRecordBatchBuilder(2, codec, producer[0] >= 0, *producer, 1 << 30)
-    for offset, (key, value, headers) in enumerate(records):
-        builder.append(offset, int(time.time() * 1000), key, value, headers)
-    return bytes(builder.build())
 
 
 class Broker:
@@ -103,8 +91,7 @@ class Broker:
         """Returns the offset of the batch."""
         written = self.plain.leader(topic, partition).ask(
             "Produce", 12, transactional_id=transactional_id, acks=-1, timeout_ms=60_000,
-            topic_data=[{"name": topic, "partition_data": [{"index": partition, "records": data}]}],
-        ).responses[0].partition_responses[0]
+            topic_data=topic_data(topic, partition, data)).responses[0].partition_responses[0]
         assert written.error_code == 0, written
         return written.base_offset
 

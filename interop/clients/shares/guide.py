@@ -7,10 +7,11 @@ import time
 
 from confluent_kafka import Consumer, TopicPartition
 
-from brokers import ACCEPT, Broker, Session, batch
+from brokers import ACCEPT, Broker, Session
 from guide_programs import LANGUAGES, Worker, build, create_queue
 from guide_service import Service
 from nodes import Dev, free_port
+from producing import batch
 from wait import wait_for
 
 GROUP, TOPIC, PARTITIONS = "workers", "jobs", 3

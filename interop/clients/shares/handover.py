@@ -3,9 +3,10 @@ import itertools
 import pathlib
 import random
 
-from brokers import ACCEPT, OF_GROUP, OF_SHARE, PLAIN, REJECT, RELEASE, SETTINGS, Broker, Record, Session, batch, member_id
+from brokers import ACCEPT, OF_GROUP, OF_SHARE, PLAIN, REJECT, RELEASE, SETTINGS, Broker, Session, member_id
 from folder import Folder
 from nodes import FEW_PARTITIONS, KAFKA, Cluster
+from producing import Record, batch
 from wait import wait_for
 
 GROUP = {"share.auto.offset.reset": "earliest", "share.delivery.count.limit": 10}

@@ -1,8 +1,9 @@
 """A new group subscribes while the share coordinator of some partitions is down. It must still begin at the end of all."""
 import pathlib
 
-from brokers import OF_GROUP, OF_SHARE, PLAIN, SETTINGS, Broker, batch, member_id
+from brokers import OF_GROUP, OF_SHARE, PLAIN, SETTINGS, Broker, member_id
 from nodes import FEW_PARTITIONS, Cluster
+from producing import batch
 from wait import wait_for
 
 PARTITIONS = range(12)

@@ -5,9 +5,10 @@ import pathlib
 import random
 import time
 
-from brokers import SETTINGS, Broker, batch
+from brokers import SETTINGS, Broker
 from jobs import DELIVERY_LIMIT, Job, Place, Worker, create_group, dead_letters, disorders, problems, random_job, report
 from nodes import FEW_PARTITIONS, KLAMM, Cluster
+from producing import batch
 
 CLIENTS = ("java", "librdkafka", "franz-go")
 DELAY_MS, BACKOFF_MS = 300, 100

@@ -12,9 +12,10 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from brokers import (ACCEPT, CLOSE, GAP, NOT_READY, OF_SHARE, OF_TRANSACTION, OPEN, PLAIN, REJECT, RELEASE, RENEW, SETTINGS,
-                     Broker, Session, acknowledgements, batch, counts_of, member_id)
+                     Broker, Session, acknowledgements, counts_of, member_id)
 from nodes import AUTHORIZER, KAFKA, KLAMM, single_node
 from messages import ALL
+from producing import batch
 from record_batch import read_header
 from wait import wait_for
 from wire import Closed, Message
@@ -192,7 +193,7 @@ class Deliveries(Scenario):
         self.producers = self.producers or [new_producer(broker, self.name) for broker in self.brokers]
         count = self.random.randint(1, 6)
         self.compare(f"Produce {count} in a transaction", *(
-            broker.produce(self.name, batch([PLAIN] * count, 0, producer), 0, self.name)
+            broker.produce(self.name, batch([PLAIN] * count, producer=producer, is_transactional=True), 0, self.name)
             for broker, producer in zip(self.brokers, self.producers)))
         self.producers = [(producer, epoch, sequence + count) for producer, epoch, sequence in self.producers]
         self.end += count

@@ -11,8 +11,9 @@ import threading
 import time
 from collections.abc import Iterator, Mapping
 
-from brokers import ACCEPT, RELEASE, Broker, Record, Session, batch
+from brokers import ACCEPT, RELEASE, Broker, Session
 from nodes import KAFKA, KLAMM, Node, Program, single
+from producing import Record, batch
 
 # With the heap of its start script, and both compilers.
 FULL_KAFKA = dataclasses.replace(KAFKA, options=("-Xmx1G", "-Xms1G"))

@@ -6,10 +6,9 @@ import struct
 import time
 from typing import Any
 
-from kafka.record import MemoryRecordsBuilder
-
 import administration
 from connection import Connection, NotAuthenticated
+from producing import batch_of_values, topic_data
 from sasl import HASHES
 from secured import SCRAM_256, SCRAM_512, Login
 from wait import wait_for
@@ -41,11 +40,8 @@ def create_topics(admin: Connection, *names: str) -> None:
 
 def produce(connection: Connection, topic: str, value: bytes = b"value", later_ms: int = 0) -> Any:
     """Returns the response. The record's timestamp is `later_ms` after EPOCH."""
-    batch = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=1 << 20)
-    batch.append(EPOCH + later_ms, None, value)
-    batch.close()
-    return connection.ask("Produce", 8, transactional_id=None, acks=-1, timeout_ms=60_000, topic_data=[
-        {"name": topic, "partition_data": [{"index": 0, "records": bytes(batch.buffer())}]}])
+    data = topic_data(topic, 0, batch_of_values([value], EPOCH + later_ms))
+    return connection.ask("Produce", 8, transactional_id=None, acks=-1, timeout_ms=60_000, topic_data=data)
 
 
 def may_write(connection: Connection, topic: str) -> bool:

@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from kafka.protocol.api_header import ResponseClassRegistry
-from kafka.record import MemoryRecordsBuilder
 
 from administration import new_topic
 from connection import Connection, build
+from producing import batch_of_values, topic_data
 from wait import wait_for
 
 PRODUCE, FETCH, TIME = "producer_byte_rate", "consumer_byte_rate", "request_percentage"
@@ -70,11 +70,8 @@ def topics(**partitions: int) -> dict[str, Any]:
 
 
 def produce(topic: str, size: int, acks: int = -1) -> dict[str, Any]:
-    builder = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=1 << 20)
-    builder.append(timestamp=int(time.time() * 1000), key=None, value=b"x" * size, headers=[])
-    builder.close()
-    return {"transactional_id": None, "acks": acks, "timeout_ms": 30_000, "topic_data": [
-        {"name": topic, "partition_data": [{"index": 0, "records": bytes(builder.buffer())}]}]}
+    data = topic_data(topic, 0, batch_of_values([b"x" * size]))
+    return {"transactional_id": None, "acks": acks, "timeout_ms": 30_000, "topic_data": data}
 
 
 def fill(admin: Connection, topic: str, *sizes: int) -> None:

@@ -1,16 +1,15 @@
 """Requests to a cluster whose nodes stop and start, and the settings that make it tier segments within seconds."""
 import contextlib
-import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka.record.memory_records import MemoryRecords
 
 from administration import TOPIC, alter, placed_topic
 from connection import Connection
 from nodes import Node
 from panics import panics_in
+from producing import topic_data
 from secured import Login
 from wait import wait_for
 
@@ -45,13 +44,6 @@ class Record(NamedTuple):
     offset: int
     timestamp: int
     value: bytes
-
-
-def batch(values: Iterable[bytes], timestamp: int | None = None) -> bytes:
-    builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 30)
-    for offset, value in enumerate(values):
-        builder.append(offset, timestamp or int(time.time() * 1000), None, value, [])
-    return bytes(builder.build())
 
 
 def records_of(data: bytes) -> list[Record]:
@@ -124,8 +116,8 @@ class Brokers:
 
     def produce(self, topic: str, partition: int, data: bytes) -> int:
         """Returns the offset of the batch."""
-        return self.of_leader(topic, partition, "Produce", 12, transactional_id=None, acks=-1, timeout_ms=50_000, topic_data=[
-            {"name": topic, "partition_data": [{"index": partition, "records": data}]}]).base_offset
+        return self.of_leader(topic, partition, "Produce", 12, transactional_id=None, acks=-1, timeout_ms=50_000,
+                              topic_data=topic_data(topic, partition, data)).base_offset
 
     def fetch(self, topic: str, partition: int, offset: int) -> bytes:
         """Waits for batches from `offset` on."""

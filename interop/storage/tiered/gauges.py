@@ -10,15 +10,16 @@ from typing import Any
 
 from confluent_kafka import Consumer, TopicPartition
 
-from brokers import Brokers, batch
+from brokers import Brokers
 from nodes import Node
 from numbered import NOISE
+from producing import batch_of_values
 from wait import PATIENCE
 
 MB = 1_000_000
 # A batch has about half of a megabyte.
 VALUE_BYTES, BATCH_RECORDS = 50_000, 10
-BATCH = batch(NOISE[VALUE_BYTES * number:][:VALUE_BYTES] for number in range(BATCH_RECORDS))
+BATCH = batch_of_values(NOISE[VALUE_BYTES * number:][:VALUE_BYTES] for number in range(BATCH_RECORDS))
 
 
 def fill(brokers: Brokers, topic: str, partition: int, size: int) -> int:

@@ -13,10 +13,11 @@ from collections.abc import Callable, Iterator
 from confluent_kafka import Producer
 
 import catalogue
-from brokers import EARLIEST_LOCAL, LATEST_TIERED, TIERED, WHOLLY_TIERED, Brokers, batch, quick_settings, segments_of
+from brokers import EARLIEST_LOCAL, LATEST_TIERED, TIERED, WHOLLY_TIERED, Brokers, quick_settings, segments_of
 from catalogue import METADATA_TOPIC
 from gauges import BATCH, BATCH_RECORDS, MB, consume, fill, memory, paced, processor_seconds, threads, timed
 from nodes import KAFKA, KLAMM, Cluster, Node, Program, free_port, single_node
+from producing import batch_of_values
 from stores import Minio, bucket_settings, delayed, directory_settings
 from wait import PATIENCE, wait_for
 
@@ -98,7 +99,7 @@ def partitions(home: pathlib.Path, options: argparse.Namespace) -> None:
 
 def produce_p99(brokers: Brokers, seconds: int) -> float:
     """In milliseconds, of 1 KB with acks=all every 5 ms."""
-    data, times, deadline = batch([bytes(1000)]), [], time.monotonic() + seconds
+    data, times, deadline = batch_of_values([bytes(1000)]), [], time.monotonic() + seconds
     while time.monotonic() < deadline:
         times.append(timed(brokers.produce, "probe", 0, data))
         time.sleep(0.005)
@@ -219,7 +220,7 @@ def start(home: pathlib.Path, options: argparse.Namespace) -> None:
     with bench(home, "rlmm.config.remote.log.metadata.topic.num.partitions=50") as it, it.delayed(0):
         it.brokers.create("many", 100, WHOLLY_TIERED)
         # Each batch becomes a segment. The added segments overlap the first, and the second is read.
-        for data in (batch([b""] * count), batch([b"cold"])):
+        for data in (batch_of_values([b""] * count), batch_of_values([b"cold"])):
             for partition in range(100):
                 it.brokers.produce("many", partition, data)
             for partition in range(100):

@@ -7,7 +7,8 @@ from typing import Any, Self
 
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 
-from brokers import Brokers, Record, batch
+from brokers import Brokers, Record
+from producing import batch_of_values
 from wait import PATIENCE, wait_for
 
 NOISE = random.Random(1).randbytes(1 << 20)
@@ -32,7 +33,7 @@ def write(brokers: Brokers, topic: str, partition: int, offsets: range, size: in
     """Each batch of ten waits for all replicas, so that these close their segments at the same offsets."""
     for first in offsets[::10]:
         values = [value(topic, partition, offset, size) for offset in range(first, min(first + 10, offsets.stop))]
-        assert brokers.produce(topic, partition, batch(values)) == first
+        assert brokers.produce(topic, partition, batch_of_values(values)) == first
 
 
 def check(place: Place, records: Iterable[Record], offsets: range, size: int = SIZE) -> None:

@@ -8,11 +8,12 @@ import time
 import catalogue
 import numbered
 from brokers import (EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST, LATEST_TIERED, NODES, TIERED, WHOLLY_TIERED, Brokers,
-                     NotReady, batch, check_no_panic, quick_settings, segments_of)
+                     NotReady, check_no_panic, quick_settings, segments_of)
 from catalogue import COPIED, DELETING, METADATA_TOPIC
 from dump import dump
 from java_client import ISOLATIONS, Java, Reading, check_prefix, check_transactions, read_both_ways
 from nodes import KAFKA, KLAMM, Cluster, Program
+from producing import batch_of_values
 from stores import STRICT_COPIES, directory_settings
 from wait import wait_for
 
@@ -54,7 +55,8 @@ class Switch:
         for number, timestamp in enumerate(times):
             if number in (len(times) // 3, len(times) * 2 // 3):
                 self.brokers.lead(NODES[number * 3 // (len(times) - 2)], topic)
-            self.brokers.produce(topic, 0, batch([numbered.value(topic, 0, 10 * number + it) for it in range(10)], timestamp))
+            values = [numbered.value(topic, 0, 10 * number + it) for it in range(10)]
+            self.brokers.produce(topic, 0, batch_of_values(values, timestamp))
         # A segment holds three batches.
         self.brokers.wait_until_remote(topic, end=None if is_whole else 10 * (len(times) - 3))
         asked = [0, max(times), max(times) + 1, *(timestamp + chance.randrange(2) for timestamp in chance.sample(times, 10))]
