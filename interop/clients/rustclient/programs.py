@@ -1,7 +1,6 @@
 """Runs the programs of Rust, Java and Python, and collects their output."""
 import os
 import pathlib
-import re
 import signal
 import subprocess
 import sys
@@ -11,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Self
 
 from jvm import FRUGAL, INTEROP
+from usage import memory
 from wait import PATIENCE, wait_for
 
 Settings = Mapping[str, object]
@@ -85,8 +85,7 @@ class Program:
 
     def peak_memory(self) -> int:
         """Maximum resident bytes so far; 0 after the end. The figure of `wait4` would include Python's memory."""
-        found = re.search(r"VmHWM:\s*(\d+) kB", pathlib.Path(f"/proc/{self.process.pid}/status").read_text())
-        return int(found[1]) * 1024 if found else 0
+        return memory(self.process.pid).get("VmHWM", 0)
 
     def __enter__(self) -> Self:
         return self

@@ -6,7 +6,6 @@ import collections
 import itertools
 import pathlib
 import random
-import re
 import time
 
 from confluent_kafka import Producer
@@ -16,6 +15,7 @@ from jobs import Worker
 from kills import NODES, SETTINGS
 from nodes import KLAMM, Cluster, single
 from producing import Record, batch
+from usage import memory
 from wait import wait_for
 
 SCHEDULED = {"share.auto.offset.reset": "earliest", "klamm.share.schedule.enable": "true"}
@@ -69,14 +69,14 @@ def lateness(home: pathlib.Path, seed: int) -> None:
             with Broker(node.bootstrap) as again:
                 again.ids = broker.ids
                 worker.wait_until_finished(again, "group", "jobs", [JOBS])
-            peak = re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[0]
+            peak = memory(node.process.pid)["VmHWM"]
     late = late_jobs(worker.output)
     assert min(late) >= 0, f"a record was {-min(late)} ms early"
     times = sorted(late)
     counts = list(itertools.accumulate(late[ms] for ms in times))
     median, p99 = (times[bisect.bisect_left(counts, JOBS * part)] for part in (0.5, 0.99))
     print(f"{JOBS:,} jobs in one partition, {JOBS * 1000 // SPREAD_MS:,} due each second: {median} ms late at the median, "
-          f"{p99} ms at p99 and {times[-1]} ms at most; peak memory {int(peak) * 1024 / 1e6:.0f} MB", flush=True)
+          f"{p99} ms at p99 and {times[-1]} ms at most; peak memory {peak / 1e6:.0f} MB", flush=True)
 
 
 def failover(home: pathlib.Path) -> None:

@@ -15,19 +15,8 @@ os.environ.setdefault("KLAMM_BIN", "target/release/klamm")
 from client import PATIENCE, Client, Partition, State, states
 
 import nodes
+from usage import memory, processor_seconds
 from wait import wait_for
-
-
-def cpu(node: nodes.Node) -> float:
-    """Seconds, user and system."""
-    fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
-def memory(node: nodes.Node) -> float:
-    """Maximum resident MB since the start of the process; 0 after its end."""
-    _, _, rest = pathlib.Path(f"/proc/{node.process.pid}/status").read_text().partition("VmHWM:")
-    return int(rest.split()[0]) * 1024 / 1e6 if rest else 0
 
 
 def empty_page_cache() -> None:
@@ -60,11 +49,12 @@ class Cluster(nodes.Cluster):
 
     def step(self, what: str, do: Callable[[], float | None]) -> None:
         """Prints a row. `do` may return the time of its end, if it has checked the result afterwards."""
-        before = {node.process.pid: cpu(node) for node in self.running()}
+        before = {node.process.pid: processor_seconds(node.process.pid) for node in self.running()}
         began = time.monotonic()
         ended = do() or time.monotonic()
-        used = sum(cpu(node) - before.get(node.process.pid, 0) for node in self.running())
-        most = max(map(memory, self.running()))
+        pids = [node.process.pid for node in self.running()]
+        used = sum(processor_seconds(pid) - before.get(pid, 0) for pid in pids)
+        most = max(memory(pid).get("VmHWM", 0) for pid in pids) / 1e6
         print(f"| {what} | {ended - began:.1f} | {used:.1f} | {f'{most:.0f}' if most else ''} |", flush=True)
 
     def create(self) -> float:

@@ -6,18 +6,14 @@ import statistics
 import threading
 import time
 
+from usage import processor_seconds
+
 COLUMNS = ("seconds", "rss_kib", "anonymous_kib", "files", "sockets", "threads", "cpu_seconds", "disk_kib",
            "clients_cpu_seconds")
-TICKS = os.sysconf("SC_CLK_TCK")
 # Maximum growth of a figure's median from the second quarter to the last: a fraction, plus an absolute amount.
 # Threads start when work has to wait, which may first happen late in a run.
 ALLOWANCE = {"rss_kib": (0.05, 2048), "anonymous_kib": (0.05, 2048), "files": (0.1, 16), "sockets": (0.15, 12),
              "threads": (0, 4), "disk_kib": (0.15, 8192)}
-
-
-def cpu_seconds(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
 
 
 def disk_kib(folder):
@@ -46,7 +42,7 @@ def sample(pid, folder):
     sockets = sum(kind.startswith("socket:") for kind in kinds)
     clients = os.times()
     return (kib("VmRSS"), kib("RssAnon"), len(kinds) - sockets, sockets, int(status["Threads"]),
-            round(cpu_seconds(pid), 2), disk_kib(folder), round(sum(clients[:4]), 2))
+            round(processor_seconds(pid), 2), disk_kib(folder), round(sum(clients[:4]), 2))
 
 
 class Watch(threading.Thread):

@@ -14,6 +14,7 @@ from connect_workers import JAVA, PATIENCE, Worker, worker_settings
 from nodes import Dev
 from pipelines import Capture, ChangeSink, Mirror, MysqlCapture, Pipeline, Servers, Sink
 from postgres import Postgres
+from usage import memory
 from wait import wait_for
 
 # The options of Kafka's connect-distributed.sh.
@@ -61,8 +62,7 @@ class Runner:
         return time.clock_gettime(~self.worker.process.pid << 3 | 2)
 
     def memory_mb(self, name: str) -> float:
-        lines = pathlib.Path(f"/proc/{self.worker.process.pid}/status").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith(f"{name}:")) * 1024 / 1e6
+        return memory(self.worker.process.pid)[name] / 1e6
 
     def round(self, is_measured: bool) -> None:
         self.worker.call("PUT", f"/connectors/{self.name}/pause")

@@ -18,6 +18,7 @@ from kafka import KafkaConsumer, OffsetAndMetadata, TopicPartition
 from nodes import Dev
 from parquet_columns import COLUMNS, COMPATIBLE, Schema, decimal, nested_schema, nested_value, optional, struct, unscaled
 from stores import BUCKET, KEY_ID, SECRET, Minio
+from usage import memory
 from wait import wait_for
 
 JSON = "org.apache.kafka.connect.json.JsonConverter"
@@ -186,11 +187,10 @@ def measure_memory(pipeline: Pipeline, partitions: int) -> None:
     wait_for("the topic exists", lambda: "large" in client.list_topics().topics)
     pipeline.sink("large", "large", 10**9, {})
     files = pipeline.files("large", 260_000)
-    status = pathlib.Path(f"/proc/{pipeline.worker.process.pid}/status").read_text()
-    peak_kib = int(status.split("VmHWM:")[1].split()[0])
+    peak = memory(pipeline.worker.process.pid)["VmHWM"]
     [(rows, distinct)] = query("SELECT count(*), count(DISTINCT n) FROM read_parquet(?)", files)
     assert rows == distinct
-    print(f"{rows} rows in {len(files)} objects; the worker's peak memory was {peak_kib // 1024} MiB")
+    print(f"{rows} rows in {len(files)} objects; the worker's peak memory was {peak >> 20} MiB")
 
 
 def main() -> None:

@@ -10,10 +10,11 @@ from confluent_kafka.admin import NewTopic
 from clusters import site_of, source_cluster, target_cluster
 from connect_workers import Worker, worker_settings
 from connection import Connection
-from figures import percentile, processor_seconds, report
+from figures import percentile, report
 from link import Link
 from nodes import Cluster
 from sites import Site, results
+from usage import processor_seconds
 from wait import wait_for
 
 PARTITIONS = 6

@@ -1,12 +1,4 @@
-"""Reads processor times, and prints figures."""
-import os
-import pathlib
-
-
-def processor_seconds(process: int) -> float:
-    """User and system time of all threads."""
-    fields = pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+"""Computes and prints figures."""
 
 
 def percentile(samples: list[float], share: float) -> float:

@@ -1,9 +1,7 @@
 """Loads and instruments of the measurements."""
 import contextlib
 import multiprocessing
-import os
 import pathlib
-import re
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -50,16 +48,6 @@ def timed(work: Callable[..., object], *arguments: Any) -> float:
     began = time.perf_counter()
     work(*arguments)
     return time.perf_counter() - began
-
-
-def memory(node: Node, field: str) -> int:
-    """Bytes of a field of /proc/PID/status, such as VmHWM."""
-    return 1024 * int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[0])
-
-
-def processor_seconds(node: Node) -> float:
-    fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def threads(node: Node) -> list[str]:

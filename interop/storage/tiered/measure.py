@@ -15,10 +15,11 @@ from confluent_kafka import Producer
 import catalogue
 from brokers import EARLIEST_LOCAL, LATEST_TIERED, TIERED, WHOLLY_TIERED, Brokers, quick_settings, segments_of
 from catalogue import METADATA_TOPIC
-from gauges import BATCH, BATCH_RECORDS, MB, consume, fill, memory, paced, processor_seconds, threads, timed
+from gauges import BATCH, BATCH_RECORDS, MB, consume, fill, paced, threads, timed
 from nodes import KAFKA, KLAMM, Cluster, Node, Program, free_port, single_node
 from producing import batch_of_values
 from stores import Minio, bucket_settings, delayed, directory_settings
+from usage import memory, processor_seconds
 from wait import PATIENCE, wait_for
 
 DELAY_MS = 50
@@ -91,10 +92,10 @@ def partitions(home: pathlib.Path, options: argparse.Namespace) -> None:
         for delay in (0, DELAY_MS):
             with it.delayed(delay):
                 it.empty_cache("wide")
-                before = memory(it.node, "VmRSS")
+                before = memory(it.node.process.pid)["VmRSS"]
                 progressed, ended = consume(it.node.bootstrap, "wide", 100, end)
                 print(f"partitions: with a delay of {delay} ms, all 100 progress after {progressed:.2f} s and end after {ended:.1f} s; "
-                      f"memory {before / MB:.0f} MB before, peak {memory(it.node, 'VmHWM') / MB:.0f} MB", flush=True)
+                      f"memory {before / MB:.0f} MB before, peak {memory(it.node.process.pid)['VmHWM'] / MB:.0f} MB", flush=True)
 
 
 def produce_p99(brokers: Brokers, seconds: int) -> float:
@@ -153,16 +154,16 @@ def processor_per_gigabyte(home: pathlib.Path, program: Program, size: int) -> t
             end = fill(brokers, topic, 0, size)
             # Closed segments are flushed in the background.
             time.sleep(3)
-            written = processor_seconds(node)
+            written = processor_seconds(node.process.pid)
             brokers.configure(topic, WHOLLY_TIERED)
             while brokers.offset(topic, 0, LATEST_TIERED) < end - 1:
                 time.sleep(0.25)
-            copying = processor_seconds(node) - written
+            copying = processor_seconds(node.process.pid) - written
             brokers.wait_until_remote(topic)
             time.sleep(3)
-            copied = processor_seconds(node)
+            copied = processor_seconds(node.process.pid)
             consume(node.bootstrap, topic, 1, end)
-            reading = processor_seconds(node) - copied
+            reading = processor_seconds(node.process.pid) - copied
     shutil.rmtree(home)
     return copying * 1e9 / size, reading * 1e9 / size
 
@@ -214,7 +215,7 @@ def start(home: pathlib.Path, options: argparse.Namespace) -> None:
         for partition in range(100):
             it.brokers.fetch("many", partition, count)
             times.append(time.monotonic() - began)
-        return times[0], times[-1], memory(it.node, "RssAnon")
+        return times[0], times[-1], memory(it.node.process.pid)["RssAnon"]
 
     count = options.segments // 100
     with bench(home, "rlmm.config.remote.log.metadata.topic.num.partitions=50") as it, it.delayed(0):

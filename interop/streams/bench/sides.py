@@ -12,6 +12,7 @@ from typing import Self
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
 from connection import Connection
+from usage import memory
 from wait import wait_for
 
 RUST = os.environ["STREAMSBENCH_BIN"]
@@ -153,5 +154,4 @@ class Side:
         return seconds
 
     def memory_mb(self, name: str) -> float:
-        lines = pathlib.Path(f"/proc/{self.process.pid}/status").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith(f"{name}:")) * 1024 / 1e6
+        return memory(self.process.pid)[name] / 1e6
