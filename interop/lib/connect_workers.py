@@ -9,6 +9,7 @@ import urllib.request
 from collections.abc import Iterable, Mapping
 from typing import Any, Self
 
+from children import LoggedChild
 from nodes import free_port
 from wait import wait_for
 
@@ -28,7 +29,7 @@ def worker_settings(bootstrap: str, group: str = "connect", replicas: int = 1) -
             "heartbeat.interval.ms": "500", "consumer.session.timeout.ms": "6000", "consumer.heartbeat.interval.ms": "500"}
 
 
-class Worker:
+class Worker(LoggedChild):
     """A process that `with` starts and kills. With `jars` it is Java's."""
 
     def __init__(self, home: pathlib.Path, name: str, settings: Mapping[str, str], jars: str | None = None,
@@ -44,9 +45,6 @@ class Worker:
     @property
     def id(self) -> str:
         return f"127.0.0.1:{self.port}"
-
-    def log(self) -> str:
-        return self.log_file.read_text(errors="replace")
 
     def start(self) -> Self:
         with open(self.log_file, "ab") as log:
@@ -64,21 +62,12 @@ class Worker:
             raise
         return self
 
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
     def stop(self) -> int:
         self.process.terminate()
         return self.process.wait(60)
 
     def __enter__(self) -> Self:
         return self.start()
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self.kill()
-        if kind:
-            print(f"--- {self.log_file.name}\n{self.log()[-3000:]}")
 
     def call(self, method: str, path: str, body: object = None, login: str | None = None) -> tuple[int, Any]:
         """The status and the body of a response. `login` is `user:password`."""

@@ -12,8 +12,9 @@ import subprocess
 import tempfile
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from types import MappingProxyType
-from typing import Any, Self
+from typing import Self
 
+from children import Child
 from jvm import FRUGAL, INTEROP, tool
 from secured import ADMIN, Login, Security
 from wait import wait_for
@@ -98,12 +99,11 @@ def processors() -> list[str]:
     return ["--override", f"klamm.processors={count}"] if count else []
 
 
-class Node:
+class Node(Child):
     """A process with the properties file NAME.properties in `home`. The next start uses the current `program`."""
 
     def __init__(self, home: pathlib.Path, name: object, port: int, program: Program = KLAMM) -> None:
         self.properties, self.port, self.program = home / f"{name}.properties", port, program
-        self.process: Any = None
         self.cluster_id = CLUSTER_ID
         # Further variables of the process. Kafka gets the words of KAFKA_OPTS as options, as from its start script.
         self.variables: dict[str, str] = {}
@@ -160,21 +160,6 @@ class Node:
             return "Kafka Server started" in self.log()
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
-
-    def is_running(self) -> bool:
-        return self.process is not None and self.process.poll() is None
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    @contextlib.contextmanager
-    def paused(self) -> Iterator[None]:
-        self.process.send_signal(signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            self.process.send_signal(signal.SIGCONT)
 
     def stop(self) -> int:
         """A clean stop. Returns the exit code of Klamm; that of Kafka must be the one for SIGTERM."""

@@ -22,6 +22,7 @@ import time
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from children import Child
 from jvm import tool
 from nodes import KAFKA, KLAMM, single
 from topic_values import topic_values
@@ -37,7 +38,7 @@ SHORT_SESSIONS = ("group.consumer.min.session.timeout.ms=6000", "group.consumer.
                   "group.consumer.min.heartbeat.interval.ms=1000", "group.consumer.heartbeat.interval.ms=1000")
 
 
-class Worker:
+class Worker(Child):
     """A process of the example, which is started again whenever it ends."""
 
     def __init__(self, bootstrap: str, source: str, target: str, name: str, protocol: str, home: pathlib.Path) -> None:
@@ -48,10 +49,6 @@ class Worker:
     def start(self) -> None:
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(self.line, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
 
 
 def set_version(bootstrap: str, change: str, version: int) -> None:

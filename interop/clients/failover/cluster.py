@@ -2,7 +2,6 @@
 import concurrent.futures
 import dataclasses
 import pathlib
-import signal
 import time
 from collections.abc import Callable
 from typing import Self
@@ -73,13 +72,7 @@ class Broker(Node):
     def bootstrap(self) -> str:
         return f"{self.name}:{self.port}"
 
-    # Steps, with `start`, `stop` and `kill` of `Node`.
-
-    def pause(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
-
-    def resume(self) -> None:
-        self.process.send_signal(signal.SIGCONT)
+    # Steps, with `start`, `stop`, `kill`, `pause` and `resume` of `Node`.
 
     def unname(self) -> None:
         self.hosts.point(self.name, None)

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import threading
 
+from children import Child
 from wait import wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -47,7 +48,7 @@ def run(client, mode, timeout=120, **options):
     return done.stdout.decode().splitlines()
 
 
-class Member:
+class Member(Child):
     """A group member: a client program in its mode `consume`. `on_line` is called in another thread."""
 
     def __init__(self, client, name=None, on_line=None, **options):
@@ -92,10 +93,6 @@ class Member:
     def leave(self):
         self.tell()
         self.wait()
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
 
     def tail(self):
         return self.errors.decode()[-3000:] + "\n".join(" ".join(words) for words in self.lines[-5:])

@@ -9,6 +9,7 @@ import threading
 from collections.abc import Callable, Iterable, Mapping
 from typing import Self
 
+from children import Child
 from jvm import FRUGAL, INTEROP
 from usage import memory
 from wait import PATIENCE, wait_for
@@ -29,7 +30,7 @@ def python(name: str) -> list[str]:
     return [sys.executable, str(pathlib.Path(__file__).with_name(f"{name}.py"))]
 
 
-class Program:
+class Program(Child):
     """A running program, whose first argument is a file with its settings. It is killed at the end of a `with` block."""
 
     def __init__(self, line: list[str], settings: Settings, *arguments: object) -> None:
@@ -78,10 +79,6 @@ class Program:
 
     def interrupt(self) -> None:
         self.process.send_signal(signal.SIGINT)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
 
     def peak_memory(self) -> int:
         """Maximum resident bytes so far; 0 after the end. The figure of `wait4` would include Python's memory."""

@@ -1,7 +1,6 @@
 """Two processes of transactional_copy.rs are killed in the middle of transactions: each record is copied once."""
 import concurrent.futures
 import contextlib
-import signal
 from typing import Any
 
 import administration
@@ -25,12 +24,12 @@ def kill_in_transaction(broker: Broker, copier: Program, transactional_id: str, 
         return connection.ask("DescribeTransactions", transactional_ids=[transactional_id]).transaction_states[0]
 
     def is_stopped_in_transaction() -> bool:
-        copier.process.send_signal(signal.SIGSTOP)
+        copier.pause()
         # A request to commit that was on its way arrives meanwhile.
         states = [describe() for _ in range(3)]
         if all(it.transaction_state == "Ongoing" and it.producer_epoch > killed_epoch for it in states):
             return True
-        copier.process.send_signal(signal.SIGCONT)
+        copier.resume()
         return False
 
     with Connection(broker.bootstrap) as connection:

@@ -2,7 +2,6 @@
 import concurrent.futures
 import pathlib
 import random
-import signal
 import time
 
 from confluent_kafka import Consumer, TopicPartition
@@ -96,7 +95,7 @@ def stop_during_the_job(queue: Queue, busy: Worker) -> None:
 
 def lose_the_lock(queue: Queue, worker: Worker, extends_locks: bool) -> None:
     """The worker's process stands still until another member has got its job."""
-    assert FAILED_ACKNOWLEDGEMENT not in worker.log.read_text()
+    assert FAILED_ACKNOWLEDGEMENT not in worker.log()
     queue.broker.configure(GROUP, {LOCK: SHORT_LOCK_MS})
     # A fetch that has begun earlier may still have the long lock.
     queue.send([b"ok"])
@@ -105,12 +104,12 @@ def lose_the_lock(queue: Queue, worker: Worker, extends_locks: bool) -> None:
     other = Session(queue.broker, GROUP, TOPIC)
     if extends_locks:
         assert not other.fetch(wait_ms=SHORT_LOCK_MS + 1_000), "the lock was not extended"
-    worker.process.send_signal(signal.SIGSTOP)
+    worker.pause()
     queue.broker.configure(GROUP, {LOCK: LONG_LOCK_MS})
     taken = other.take(1)
     queue.service.may_finish.set()
-    worker.process.send_signal(signal.SIGCONT)
-    wait_for("the worker reports the failed acknowledgement", lambda: FAILED_ACKNOWLEDGEMENT in worker.log.read_text())
+    worker.resume()
+    wait_for("the worker reports the failed acknowledgement", lambda: FAILED_ACKNOWLEDGEMENT in worker.log())
     other.acknowledge(dict.fromkeys(taken, ACCEPT))
     other.close()
     queue.send([b"ok"])

@@ -5,8 +5,8 @@ import re
 import signal
 import subprocess
 import sys
-from typing import Self
 
+from children import LoggedChild
 from jvm import FRUGAL, INTEROP
 from transcript import commands
 from wait import PATIENCE
@@ -49,21 +49,12 @@ def create_queue(bootstrap: str) -> None:
         subprocess.run(["bash", "-ec", script], env=variables, check=True, stdout=subprocess.DEVNULL)
 
 
-class Worker:
+class Worker(LoggedChild):
     def __init__(self, command: list[str], variables: dict[str, str], log: pathlib.Path) -> None:
-        self.log = log
+        self.log_file = log
         self.clean_status = 128 + signal.SIGTERM if command[0] == "java" else 0
         with open(log, "w") as output:
             self.process = subprocess.Popen(command, env=os.environ | variables, stdout=output, stderr=output)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
-        if kind:
-            print(f"--- {self.log}\n{self.log.read_text()[-3000:]}")
 
     def wait_for_clean_exit(self) -> None:
         status = self.process.wait(PATIENCE)

@@ -18,11 +18,11 @@ import random
 import subprocess
 import sys
 from collections.abc import Mapping
-from typing import Self
 
 from confluent_kafka import Consumer, TopicPartition
 
 from brokers import Broker
+from children import LoggedChild
 from jvm import tool
 from wait import wait_for
 
@@ -91,26 +91,17 @@ def dead_letters(broker: Broker, group: str) -> list[tuple[Place, Job]]:
     return found
 
 
-class Worker:
+class Worker(LoggedChild):
     def __init__(self, client: str, home: pathlib.Path, bootstrap: str, topic: str, members: list[str]) -> None:
         built = pathlib.Path(os.environ["SHARE_WORKERS"])
         java = tool("Worker", jars="INTEROP_BROKER")
         java[-2] += f":{built}"
         line = {"java": java, "franz-go": [str(built / "franz-go")],
                 "librdkafka": [sys.executable, str(pathlib.Path(__file__).parent / "workers" / "worker.py")]}[client]
-        self.output, self.errors = home / f"{client}.out", home / f"{client}.err"
-        with open(self.output, "a") as output, open(self.errors, "a") as errors:
+        self.output, self.log_file = home / f"{client}.out", home / f"{client}.err"
+        with open(self.output, "a") as output, open(self.log_file, "a") as errors:
             self.process = subprocess.Popen([*line, bootstrap, topic, *members], stdin=subprocess.PIPE, stdout=output,
                                             stderr=errors)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
-        if kind:
-            print(f"--- {self.errors.name}\n{self.errors.read_text()[-3000:]}")
 
     def lines(self) -> list[str]:
         assert self.process.poll() is None, "the worker has ended"

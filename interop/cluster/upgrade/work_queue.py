@@ -146,5 +146,4 @@ class Queue(Workload):
 
     def close(self) -> None:
         self.writer.loop.cancel()
-        self.worker.process.kill()
-        self.worker.process.wait()
+        self.worker.kill()

@@ -1,5 +1,4 @@
 """Faults. Each strikes while the connectors are busy with the last wave of changes, and runs the next wave."""
-import signal
 import threading
 from collections.abc import Callable
 
@@ -65,8 +64,8 @@ def pause_source(pipeline: Pipeline, wave: Wave) -> None:
 
 
 def freeze_worker(pipeline: Pipeline, wave: Wave) -> None:
-    pipeline.worker.process.send_signal(signal.SIGSTOP)
-    while_interrupted(wave, lambda: pipeline.worker.process.send_signal(signal.SIGCONT))
+    pipeline.worker.pause()
+    while_interrupted(wave, pipeline.worker.resume)
 
 
 def while_interrupted(wave: Wave, resume: Callable[[], None]) -> None:

@@ -12,6 +12,7 @@ from confluent_kafka.schema_registry import SchemaRegistryClient
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 
+from children import Child
 from jvm import FRUGAL
 from secured import lines
 from sites import Site
@@ -104,12 +105,11 @@ class Group(Worker):
         self.consumer.close()
 
 
-class Accounting:
+class Accounting(Child):
     """The process of Accounting.java."""
 
     def __init__(self, home: pathlib.Path) -> None:
         self.home, self.state = home, home / "state"
-        self.process: Any = None
 
     def start(self, place: Place) -> None:
         (file := self.home / "accounting.properties").write_text("\n".join(lines({
@@ -124,8 +124,3 @@ class Accounting:
     def stop(self) -> None:
         self.process.terminate()
         self.process.wait(PATIENCE)
-
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()

@@ -6,16 +6,16 @@ import hmac
 import http.client
 import os
 import pathlib
-import signal
 import socket
 import subprocess
 import sys
 import time
 import urllib.parse
 from collections.abc import Iterator, Mapping
-from typing import Any, Self
+from typing import Self
 from xml.etree import ElementTree
 
+from children import Child
 from nodes import free_port
 from wait import PATIENCE, wait_for
 
@@ -75,7 +75,7 @@ def call(port: int, method: str, path: str, parameters: Mapping[str, str] | None
     return content
 
 
-class Minio:
+class Minio(Child):
     """`with Minio(home)` starts a server with an empty bucket. If it `yields`, it and its proxies run only on idle cores."""
 
     def __init__(self, home: pathlib.Path, yields: bool = False, has_kms: bool = False) -> None:
@@ -83,7 +83,6 @@ class Minio:
         self.launcher = ["chrt", "--idle", "0"] if yields else []
         self.home, self.port, self.secret = home / "minio", free_port(), SECRET
         self.home.mkdir()
-        self.process: Any = None
 
     def __enter__(self) -> Self:
         try:
@@ -109,20 +108,6 @@ class Minio:
             self.process = subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=variables)
         self.secret = secret
         wait_for("MinIO has started", lambda: self.call("GET", "/"), retried=S3_ERRORS)
-
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-
-    @contextlib.contextmanager
-    def paused(self) -> Iterator[None]:
-        """The kernel still accepts connections, and nothing answers."""
-        self.process.send_signal(signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            self.process.send_signal(signal.SIGCONT)
 
     def call(self, method: str, path: str, parameters: Mapping[str, str] | None = None, body: bytes = b"") -> bytes:
         return call(self.port, method, path, parameters, body, self.secret)

@@ -7,10 +7,10 @@ import shutil
 import subprocess
 import time
 from collections.abc import Mapping
-from typing import Self
 
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
+from children import LoggedChild
 from connection import Connection
 from usage import memory
 from wait import wait_for
@@ -61,7 +61,7 @@ class Broker:
         return any(it.group_id == group for it in listed.groups)
 
 
-class Side:
+class Side(LoggedChild):
     """A process that runs one instance at a time."""
     # Those of the current case.
     broker: Broker
@@ -72,22 +72,10 @@ class Side:
         self.applications = 0
         self.launch()
 
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self.kill()
-        if kind is not None:
-            print(f"--- {self.name}\n{self.log_file.read_text()[-4000:]}")
-
     def launch(self) -> None:
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(PROGRAMS[self.name], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                             bufsize=0)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
 
     def begin_case(self, broker: Broker, settings: Mapping[str, object]) -> None:
         """The JVM stays warm. The library gets a new process, whose peak of memory is that of the case."""

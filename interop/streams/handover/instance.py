@@ -3,10 +3,10 @@ import json
 import os
 import pathlib
 import re
-import signal
 import subprocess
 from collections.abc import Mapping
 
+from children import LoggedChild
 from jvm import FRUGAL
 from wait import PATIENCE, wait_for
 
@@ -19,7 +19,7 @@ def rust(topology: str = "every-store") -> list[str]:
     return [os.environ["EVERY_STORE_BIN"], topology]
 
 
-class Instance:
+class Instance(LoggedChild):
     """Starts at once, and writes its output to `log_file`."""
 
     def __init__(self, program: list[str], settings: Mapping[str, object], log_file: pathlib.Path) -> None:
@@ -30,16 +30,12 @@ class Instance:
             self.process = subprocess.Popen([*program, *(f"{name}={value}" for name, value in settings.items())],
                                             stdin=subprocess.PIPE, stdout=log, stderr=log, bufsize=0)
 
-    def log(self) -> str:
-        return self.log_file.read_text(errors="replace")
-
     def check(self) -> None:
         assert self.may_end or self.process.poll() is None, f"{self.log_file.stem} has ended: {self.process.returncode}"
 
     def kill(self) -> None:
         self.may_end = True
-        self.process.kill()
-        self.process.wait()
+        super().kill()
 
     def stop(self) -> None:
         self.check()
@@ -47,12 +43,6 @@ class Instance:
         self.process.terminate()
         code = self.process.wait(PATIENCE)
         assert code == (143 if self.is_java else 0), f"{self.log_file.stem} has stopped with exit code {code}"
-
-    def pause(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
-
-    def resume(self) -> None:
-        self.process.send_signal(signal.SIGCONT)
 
     def fails_with(self, *words: str) -> None:
         """Waits for the end of the process, whose error must contain the words."""
