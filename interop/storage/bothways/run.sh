@@ -5,5 +5,4 @@ need_python
 need_kafka_tools
 need_kafka_broker
 need_klamm
-# Its messages.
 python "$interop/storage/bothways/bothways.py" "$@"

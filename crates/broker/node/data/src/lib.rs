@@ -9,8 +9,9 @@
 //! * [`replication`] – copies the partitions that other brokers lead, and keeps the ISRs
 //! * [`partitions`] – a partition with its log, and the log directories
 //!
-//! The crate knows the other parts of a node only through two traits. A [`CommitListener`] learns that records are
-//! committed, and a [`transactions::TransactionCoordinator`] confirms the partitions of a transaction.
+//! The crate imports no other part of a node. A [`CommitListener`] learns that records are committed, a
+//! [`transactions::TransactionCoordinator`] confirms the partitions of a transaction, and the channel in `host` reaches
+//! the controller.
 
 pub mod api;
 pub mod leader_responses;

@@ -74,7 +74,8 @@ pub struct ReplicaManager {
 
 /// State outside this crate that follows the committed records of partitions.
 pub trait CommitListener: Send + Sync {
-    /// Called after each write of a partition and each fetch of a follower that may have committed records, without a lock.
+    /// Called after each write of a partition and each fetch of a follower that may have committed records.
+    /// The caller does not hold the partition's lock.
     fn high_watermark_moved(&self, partition: &Arc<Partition>, now: Now, wakes: &mut Wakes);
 }
 

@@ -1,8 +1,8 @@
 //! The requests to which a private field of Klamm gives another meaning. Each handler here looks at that field, and calls
 //! either the function for Kafka's meaning or that of the feature.
 //!
-//! `docs/internals/protocol-extensions.md` lists all private fields. The others only add something to a request or a
-//! response, so the handler of their API reads them. Produce checks its `acks` for a restore itself, because it must be
+//! `docs/internals/protocol-extensions.md` lists all private fields. The others vary what their API does anyway, so
+//! its handler reads them. Produce checks its `acks` for a restore itself, because it must be
 //! decoded in the crate that the first build optimises.
 
 use klamm_base::ErrorCode;

@@ -97,7 +97,7 @@ impl Node {
         let has_committed = || broker.metadata.fetcher.lock().has_committed(log_end);
         let mut sync = of_image(&broker.common.image.get(), broker.common.node_id);
         sync.has_metadata = broker.metadata.controller.is_active()
-            || (has_committed() && !broker.metadata.common.controller_channel.is_outdated(now.mono));
+            || (has_committed() && !broker.common.controller_channel.is_outdated(now.mono));
         sync
     }
 }

@@ -97,10 +97,9 @@ const CHORES: [Timed; 9] = [
         // A broker without a controller keeps asking for one, and this runs with each attempt.
         next_due: |_| Mono::NEVER,
         advance: |node, now| {
-            node.broker.replicas.check_isolation(
-                !node.broker.metadata.common.controller_channel.is_outdated(now.mono),
-                now.mono,
-            )
+            node.broker
+                .replicas
+                .check_isolation(!node.broker.common.controller_channel.is_outdated(now.mono), now.mono)
         },
     },
     Timed {

@@ -89,7 +89,7 @@ pub async fn append(
         return Ok(());
     }
     let batch = batch.build(&mut Scratch::default());
-    Box::pin(replicas.produce(METADATA_TOPIC, id, batch, Channel::RemoteEvents)).await
+    replicas.produce(METADATA_TOPIC, id, batch, Channel::RemoteEvents).await
 }
 
 /// Applies all records that were committed before this call.

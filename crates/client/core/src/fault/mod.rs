@@ -51,10 +51,11 @@ pub enum Unsupported {
 
 /// The source of a fault at an address that a node has advertised, and at which it was never reached.
 #[derive(Debug, thiserror::Error)]
-#[error("{source}")]
+#[error("{cause}")]
 struct Advertised {
     node_id: i32,
-    source: Arc<io::Error>,
+    /// Not named `source`, because reports of the chain of errors would then print it twice.
+    cause: Arc<io::Error>,
 }
 
 impl ClientFault {
@@ -77,7 +78,7 @@ impl ClientFault {
     pub(crate) fn advertised(self, node_id: i32) -> ClientFault {
         let is_about_address = self.authentication().is_none();
         let named = |source: Arc<io::Error>| {
-            Arc::new(io::Error::new(source.kind(), Advertised { node_id, source: source.clone() }))
+            Arc::new(io::Error::new(source.kind(), Advertised { node_id, cause: source.clone() }))
         };
         match self {
             ClientFault::Unresolvable { address, source } => {

@@ -151,7 +151,7 @@ fn modules_of<'a>(packages: &'a [Package], name: &'a str) -> impl Iterator<Item 
     packages.iter().filter(move |package| package.name == name).flat_map(|package| &package.modules)
 }
 
-fn imports(packages: &[Package]) -> [Measure; 3] {
+fn imports(packages: &[Package]) -> [Measure; 2] {
     let in_cycles = |graph: fn(&Package) -> Graph| -> (usize, String) {
         let cycles = |package: &Package| graph::cycles(&graph(package)).iter().map(Vec::len).sum();
         let counts =
@@ -162,13 +162,10 @@ fn imports(packages: &[Package]) -> [Measure; 3] {
     };
     let (modules, module_note) = in_cycles(Package::module_imports);
     let (files, file_note) = in_cycles(Package::file_imports);
-    let node = packages.iter().filter(|package| package.name == "node").map(Package::module_imports);
-    let node_imports = node.flat_map(|graph| graph.into_values()).map(|imported| imported.len()).sum();
     [
         Measure::count("cycles.modules", modules, "top-level modules in import cycles")
             .with_note(module_note),
         Measure::count("cycles.files", files, "files in import cycles").with_note(file_note),
-        Measure::count("node.imports", node_imports, "imports between the top-level modules of klamm_node"),
     ]
 }
 

@@ -140,7 +140,9 @@ pub async fn group_settings(
 ) -> Result<BTreeMap<String, Properties>, ClientFault> {
     const DYNAMIC_GROUP_CONFIG: i8 = 8;
     let resources = ids.iter().map(|id| Resource { kind: ResourceType::Group, name: id.clone() });
-    let request = describe_request(resources, None);
+    let mut request = describe_request(resources, None);
+    // They would multiply the size of the response.
+    request.include_synonyms = false;
     let mut groups = BTreeMap::<String, Properties>::new();
     for result in connection.call(&request).await?.results.into_iter().filter(|result| result.error_code == 0)
     {

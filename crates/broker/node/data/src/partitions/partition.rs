@@ -113,7 +113,7 @@ pub(super) struct LackOfSpace {
     pub handed_over: Option<Mono>,
 }
 
-/// How far a damaged replica has left the ISR; see `lifecycle/repairs`. It fetches only with `None`.
+/// How far a damaged replica has left the ISR; see `node/lifecycle/repairs`. It fetches only with `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repair {
     None,

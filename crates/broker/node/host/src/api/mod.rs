@@ -1,5 +1,6 @@
 //! How an API is described and called. Each API has a file with its [`Api`] and its handler, in the crate that owns its
-//! state. `klamm_node::api::TABLE` lists them all.
+//! state. `klamm_node::api::TABLE` lists them all. An API whose meaning a private field changes has only a row there, and
+//! gets its handler in `klamm_node::api::extensions`.
 //!
 //! * `row` – the description; `call` – the body of a request, the handler and the response
 //! * [`usage`], [`mutations`] – what a request uses of its client's quotas

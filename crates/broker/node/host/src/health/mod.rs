@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! source                        call                the failure ends
-//! a task, or `node/node/inspection`  Reporter::report    with the next report that lacks it, or with the reporter
+//! a task, or the inspection     Reporter::report    with the next report that lacks it, or with the reporter
 //! a request or a single job     Health::observe     some time after it was last observed
 //! ```
 //!

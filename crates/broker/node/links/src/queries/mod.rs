@@ -14,6 +14,7 @@ use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;
 use klamm_node_host::access::authorizer::{Operation, Resource};
 use klamm_node_host::request::RequestContext;
+use klamm_node_host::waiting::tasks::Boxed;
 use klamm_wire::link::{LinkAnswer, LinkQuery};
 
 use crate::Links;
@@ -21,13 +22,19 @@ use crate::Links;
 /// Time for which the rounds do the additional work for a promotion, after each of its queries.
 const PROMOTING_MS: i64 = 10_000;
 
-pub async fn answer(links: &Links, context: &RequestContext, query: &LinkQuery) -> LinkAnswer {
-    let answer = decide(links, context, query).await.unwrap_or_else(|refusal| LinkAnswer {
-        error_code: refusal.error.code(),
-        error_message: refusal.message,
-        ..LinkAnswer::default()
-    });
-    LinkAnswer { is_supported: true, now_ms: links.common.host.clock.wall_ms(), ..answer }
+pub fn answer<'a>(
+    links: &'a Links,
+    context: &'a RequestContext,
+    query: &'a LinkQuery,
+) -> Boxed<'a, LinkAnswer> {
+    Box::pin(async move {
+        let answer = decide(links, context, query).await.unwrap_or_else(|refusal| LinkAnswer {
+            error_code: refusal.error.code(),
+            error_message: refusal.message,
+            ..LinkAnswer::default()
+        });
+        LinkAnswer { is_supported: true, now_ms: links.common.host.clock.wall_ms(), ..answer }
+    })
 }
 
 async fn decide(links: &Links, context: &RequestContext, query: &LinkQuery) -> Result<LinkAnswer, ApiError> {

@@ -1,4 +1,4 @@
-//! What the links of this broker know. The tasks in `links` change it, and `api/link` reports it.
+//! What the links of this broker know. The tasks of this crate change it, and `queries` reports it.
 //!
 //! * [`source`] – the connections to a link's source
 //! * [`copy`] – a linked partition that this broker leads

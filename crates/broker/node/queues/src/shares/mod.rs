@@ -2,7 +2,7 @@
 //! `SharePartitionManager`).
 //!
 //! The crate `coordinator` decides about records. This module has the locks, the waiting requests and the
-//! timers, and `api/share/leader` does the work that takes time. Locks are nested only in this order: the upcoming
+//! timers, and `leader` does the work that takes time. Locks are nested only in this order: the upcoming
 //! records of a share partition, its state, the agenda.
 
 mod leader_share;

@@ -14,6 +14,9 @@ use klamm_node_host::waiting::signal::Permits;
 use klamm_remote::backup::sealing::Key;
 use klamm_remote::{StoreFault, StoreRequest, backup};
 
+/// Time for which the objects of a deleted topic or an abandoned history are kept.
+pub const KEPT_MS: i64 = klamm_base::calendar::DAY_MS;
+
 pub struct Backup {
     pub replicas: Arc<LocalReplicas>,
     pub storage: Arc<RemoteStorage>,

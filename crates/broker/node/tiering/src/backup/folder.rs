@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use klamm_base::TopicIdPartition;
-use klamm_base::calendar::DAY_MS;
 use klamm_remote::backup::log::{self, Chunks, HEAD, Head, Names};
 use klamm_remote::backup::{BackupFault, REFRESH_MS};
 use klamm_remote::{StoreFault, StoreRequest};
 
-use super::context::Backup;
+use super::context::{Backup, KEPT_MS};
 
 /// Time for which an object stays that is no longer needed. A rehearsal, or the next leader, may have read its name.
 const GRACE_MS: i64 = 3_600_000;
@@ -49,7 +48,7 @@ impl Folder {
         let now_ms = backup.now_ms();
         let mut folder = Folder { path, names, head: name, objects, check_ms: now_ms + FIRST_CHECK_MS };
         match &head {
-            Some(head) if has_older => folder.keep_only(&head.chunks, now_ms + DAY_MS),
+            Some(head) if has_older => folder.keep_only(&head.chunks, now_ms + KEPT_MS),
             Some(_) => {}
             None if folder.head.is_some() => folder.abandon(now_ms),
             None => {}
@@ -64,7 +63,7 @@ impl Folder {
     /// Keeps the present objects for a day, because they have records that the log lacks.
     pub fn abandon(&mut self, now_ms: i64) {
         self.objects.extend(self.head.take().map(|name| (name, None)));
-        self.objects.values_mut().for_each(|due| *due = Some(now_ms + DAY_MS));
+        self.objects.values_mut().for_each(|due| *due = Some(now_ms + KEPT_MS));
     }
 
     /// Writes a chunk or a head.

@@ -4,13 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::calendar::DAY_MS;
 use klamm_base::{Mono, Uuid};
 use klamm_node_host::events::{BackupEvent, RemoteEvent, RemoteFault};
 use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::{REFRESH_MS, log};
 
-use super::context::Backup;
+use super::context::{Backup, KEPT_MS};
 use super::hold;
 use super::selection::Topics;
 use crate::metadata_topic;
@@ -50,7 +49,7 @@ async fn sweep(backup: &Backup, unused_since: &mut BTreeMap<Uuid, Mono>) -> Resu
         if topics.by_id.get(&id.topic_id).is_none_or(|topic| !topic.has_records) {
             let found_at = before.get(&id.topic_id).copied().unwrap_or(now);
             unused_since.insert(id.topic_id, found_at);
-            expired.extend((found_at.plus_ms(DAY_MS) <= now).then_some(object));
+            expired.extend((found_at.plus_ms(KEPT_MS) <= now).then_some(object));
         }
     }
     // Heads come after their chunks, and are deleted before them.
