@@ -30,7 +30,8 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask COMMAND
 
-  ci                       run the fixed steps and the part that has waited longest, in about 80 minutes
+  ci                       run the fixed steps and the part in .ci/part, in at most 80 minutes
+  ci --advance             write the following part to that file; do this once for each submission
   ci --plan                print the steps that this would run
   ci --status              print the last commit at which each step passed, the oldest first
   ci --all | --list | NAME ...

@@ -3,7 +3,7 @@
 //! | Minute | Event |
 //! |---|---|
 //! | 80 | No step of the part begins that would usually end after this minute |
-//! | 85 | Steps of the part are stopped, and count as left out |
+//! | 85 | Steps of the part are stopped, and count as left out, unless they seem to hang |
 //! | 88 | Fixed steps are stopped, and fail, because a run without them proves too little |
 
 use super::group::Group;
@@ -17,6 +17,9 @@ const STOP_OF_FIXED: Duration = Duration::from_mins(88);
 const LIMIT_FACTOR: u64 = 4;
 /// Minimum limit of a step. On a fresh machine even a short suite installs and builds its programs.
 const LIMIT_MIN: Duration = Duration::from_mins(20);
+/// A step that is stopped for lack of time still fails if it has had this percentage of its own limit, since it probably
+/// hangs. Otherwise no step at the end of a run could fail by hanging.
+const HANGING_PERCENT: u32 = 60;
 /// `.ci/run` sets this variable to its start in seconds since 1970, so that the build of this program counts.
 const START: &str = "KLAMM_CI_START";
 
@@ -66,7 +69,7 @@ pub fn limit(step: &Step, usual_seconds: u64, elapsed: Option<Duration>) -> Opti
         return None;
     };
     let left = stop.checked_sub(elapsed)?;
-    Some(Limit { duration: own.min(left), is_own: own <= left })
+    Some(Limit { duration: own.min(left), is_own: left >= own * HANGING_PERCENT / 100 })
 }
 
 #[cfg(test)]
@@ -91,6 +94,7 @@ mod tests {
     #[test]
     fn a_step_of_the_part_begins_only_if_it_ends_within_80_minutes_and_is_stopped_after_85() {
         assert_eq!(limit_at(Group::Brokers, 5, Some(50)), own(20));
+        assert_eq!(limit_at(Group::Brokers, 5, Some(73)), own(12), "it seems to hang");
         assert_eq!(limit_at(Group::Brokers, 5, Some(75)), of_run(10));
         assert_eq!(limit_at(Group::Brokers, 6, Some(75)), None);
     }

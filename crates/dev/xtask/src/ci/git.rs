@@ -20,6 +20,13 @@ pub fn commits_since(root: &Path, commit: &str) -> Option<String> {
     output(root, &["rev-list", "--count", &format!("{commit}..HEAD"), "--"])
 }
 
+/// Number of commits after the last one that has changed the file.
+pub fn commits_since_change(root: &Path, file: &str) -> Option<String> {
+    let commit =
+        output(root, &["log", "-1", "--format=%H", "--", file]).filter(|commit| !commit.is_empty())?;
+    commits_since(root, &commit)
+}
+
 /// Whether all tracked files but one are as in the commit.
 pub fn is_unchanged(root: &Path, commit: &str, except: &str) -> bool {
     output(root, &["diff", "--quiet", commit, "--", ".", &format!(":!{except}")]).is_some()

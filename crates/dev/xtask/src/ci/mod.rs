@@ -1,7 +1,7 @@
 //! Continuous integration: selects steps from the [`table`], and has the [`runner`] run them.
 //!
 //! All steps together take hours, so each is in a [`group`]. A default run has the fixed steps and one of four parts, and
-//! ends by a [`deadline`]. The [`records`] of earlier runs decide which part is next, see [`rotation`].
+//! ends by a [`deadline`]. The parts take turns, see [`rotation`], and the [`records`] say when each step last passed.
 
 mod day;
 mod deadline;
@@ -37,8 +37,12 @@ pub fn run(repo: &Repo, arguments: &[&str]) -> Findings {
 fn run_or_refuse(repo: &Repo, arguments: &[&str]) -> Result<Findings, String> {
     let records = Records::read(&repo.root)?;
     match arguments {
-        [] => return runner::run(repo, plan(&records), &records, Some(Deadline::new()?)),
-        ["--plan"] => drop(plan(&records)),
+        [] => return runner::run(repo, plan(repo, &records)?, &records, Some(Deadline::new()?)),
+        ["--plan"] => drop(plan(repo, &records)?),
+        ["--advance"] => {
+            let part = rotation::advance(&repo.root)?;
+            println!("== the part is now {}; commit {}", part.name(), rotation::FILE);
+        }
         ["--list"] => print_list(&records),
         ["--status"] => print_status(repo, &records),
         ["--all"] => return runner::run(repo, table::all(), &records, None),
@@ -61,9 +65,9 @@ fn named(names: &[&str]) -> Result<Vec<Step>, String> {
 }
 
 /// Selects the steps of a default run and prints them.
-fn plan(records: &Records) -> Vec<Step> {
+fn plan(repo: &Repo, records: &Records) -> Result<Vec<Step>, String> {
     let mut steps = table::all();
-    let groups = [Group::Fixed, rotation::next_part(&steps, records)];
+    let groups = [Group::Fixed, rotation::part(&repo.root)?];
     steps.retain(|step| groups.contains(&step.group));
     rotation::sort(&mut steps, records);
     for group in groups {
@@ -71,7 +75,12 @@ fn plan(records: &Records) -> Vec<Step> {
         let names: Vec<&str> = members.map(|step| step.name).collect();
         println!("== {}, about {} minutes: {}", group.name(), minutes(group, records), names.join(" "));
     }
-    steps
+    if let Some(count) = git::commits_since_change(&repo.root, rotation::FILE) {
+        println!(
+            "== the part was chosen {count} commits ago; each submission needs cargo xtask ci --advance"
+        );
+    }
+    Ok(steps)
 }
 
 /// The usual duration of a group, if its lanes end at the same time.
@@ -104,10 +113,8 @@ fn print_status(repo: &Repo, records: &Records) {
             let times = format!("{:>5} s, processor {:>5} s", pass.wall_seconds, pass.processor_seconds);
             format!("{}  {ago:>16}  {}  {times}", pass.commit, pass.date)
         });
-        let left_out = records.left_out(step).map(|date| format!("  (left out {date})"));
-        println!("{:<24} {:<21} {passed}{}", step.name, step.group.name(), left_out.unwrap_or_default());
+        println!("{:<24} {:<21} {passed}", step.name, step.group.name());
     }
-    println!("== the next part is {}", rotation::next_part(&steps, records).name());
 }
 
 #[cfg(test)]

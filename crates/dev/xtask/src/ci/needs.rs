@@ -4,7 +4,7 @@ use super::process;
 use crate::repo::{Repo, SUITE_PROFILE};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// A program that must be installed, or a build that must exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,9 +143,13 @@ fn can_install() -> bool {
     id.is_ok_and(|output| output.stdout == b"0\n") && Path::new("/usr/bin/apt-get").exists()
 }
 
+/// Maximum time for a program to print its version or the like.
+const PROBE_LIMIT: Duration = Duration::from_secs(60);
+
 /// Runs a program without showing its output; true if it succeeded.
 fn run(program: &str, arguments: &[&str]) -> bool {
-    quiet(program, arguments).status().is_ok_and(|status| status.success())
+    let exit = process::run(&mut quiet(program, arguments), Instant::now() + PROBE_LIMIT);
+    exit.is_ok_and(|exit| exit.is_some_and(|exit| exit.status.success()))
 }
 
 fn quiet(program: &str, arguments: &[&str]) -> Command {

@@ -25,7 +25,7 @@ pub struct Exit {
     pub processor_time: Duration,
 }
 
-/// Runs the command without input. Returns `None` if it was stopped at `stop_at`.
+/// Runs the command without input, and stops the processes that it leaves behind. Returns `None` if it was stopped at `stop_at`.
 pub fn run(command: &mut Command, stop_at: Instant) -> io::Result<Option<Exit>> {
     let mut running = Running::start(command)?;
     while Instant::now() < stop_at {
@@ -35,6 +35,7 @@ pub fn run(command: &mut Command, stop_at: Instant) -> io::Result<Option<Exit>> 
             && let Some(status) = running.child.try_wait()?
         {
             let processor_time = stat.map_or(Duration::ZERO, |stat| stat.processor_time);
+            running.stop(GRACE);
             return Ok(Some(Exit { status, processor_time }));
         }
         thread::sleep(POLL_INTERVAL);
@@ -60,7 +61,10 @@ impl Running {
     }
 
     fn stop(mut self, grace: Duration) {
-        signal("TERM", &self.processes());
+        let processes = self.processes();
+        if !processes.is_empty() {
+            signal("TERM", &processes);
+        }
         let kill_at = Instant::now() + grace;
         loop {
             let processes = self.processes();

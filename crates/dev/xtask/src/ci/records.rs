@@ -9,11 +9,9 @@ use std::process::Command;
 /// Relative to the root of the repository.
 pub const FILE: &str = ".ci/passed.txt";
 const HEADER: &str = "\
-# Written by `cargo xtask ci`, and printed by `cargo xtask ci --status`. Commit it after a run, so that the next part follows.
+# Written by `cargo xtask ci`, and printed by `cargo xtask ci --status`. Commit it after a run.
 # The columns are the step, the last commit at which it passed, the start of that run, and its wall and processor seconds.
-# A line with `left-out` and a date says that a later run had no time for the step, or that its machine could not run it.
 ";
-const LEFT_OUT: &str = "left-out";
 
 /// The last run in which a step passed.
 #[derive(Debug, PartialEq)]
@@ -30,8 +28,6 @@ pub struct Pass {
 #[derive(Debug, Default, PartialEq)]
 pub struct Records {
     passes: BTreeMap<String, Pass>,
-    /// The date of the last run that left a step out, unless the step has passed since.
-    left_out: BTreeMap<String, String>,
 }
 
 impl Records {
@@ -46,7 +42,6 @@ impl Records {
             let malformed = || format!("{FILE}:{}: correct or delete this malformed line: {line}", index + 1);
             match line.split_whitespace().collect::<Vec<_>>()[..] {
                 [] => {}
-                [step, LEFT_OUT, date] => records.leave_out(step, date),
                 [step, commit, date, wall, processor] => {
                     let pass = Pass {
                         commit: commit.to_owned(),
@@ -54,7 +49,10 @@ impl Records {
                         wall_seconds: wall.parse().map_err(|_| malformed())?,
                         processor_seconds: processor.parse().map_err(|_| malformed())?,
                     };
-                    records.passes.insert(step.to_owned(), pass);
+                    // A merge keeps the lines of both sides.
+                    if records.passes.get(step).is_none_or(|other| other.date <= pass.date) {
+                        records.add_pass(step, pass);
+                    }
                 }
                 _ => return Err(malformed()),
             }
@@ -66,9 +64,6 @@ impl Records {
         let mut text = HEADER.to_owned();
         for (step, Pass { commit, date, wall_seconds, processor_seconds }) in &self.passes {
             text += &format!("{step:<24} {commit:<12} {date} {wall_seconds:>5} {processor_seconds:>5}\n");
-        }
-        for (step, date) in &self.left_out {
-            text += &format!("{step:<24} {LEFT_OUT:<12} {date}\n");
         }
         text
     }
@@ -82,10 +77,6 @@ impl Records {
         self.pass(step).map(|pass| pass.date.as_str())
     }
 
-    pub fn left_out(&self, step: &Step) -> Option<&str> {
-        self.left_out.get(step.name).map(String::as_str)
-    }
-
     /// The duration of the step's last pass, or else the estimate of the table.
     pub fn usual_seconds(&self, step: &Step) -> u64 {
         self.pass(step).map_or(step.seconds, |pass| pass.wall_seconds)
@@ -93,11 +84,6 @@ impl Records {
 
     pub fn add_pass(&mut self, step: &str, pass: Pass) {
         self.passes.insert(step.to_owned(), pass);
-        self.left_out.remove(step);
-    }
-
-    pub fn leave_out(&mut self, step: &str, date: &str) {
-        self.left_out.insert(step.to_owned(), date.to_owned());
     }
 }
 

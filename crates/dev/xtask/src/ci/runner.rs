@@ -169,8 +169,7 @@ impl Runner<'_> {
             }
             // The suites would test the program of an earlier commit.
             _ if step.name == table::BUILD => Err("the build has not passed".to_owned()),
-            Outcome::LeftOut(_) => recorder.update(|records| records.leave_out(step.name, &recorder.date)),
-            Outcome::Failed(_) => Ok(()),
+            Outcome::LeftOut(_) | Outcome::Failed(_) => Ok(()),
         };
         if let Err(reason) = written {
             *state = Err(reason);
@@ -198,6 +197,11 @@ impl Runner<'_> {
             println!("{:<24} {:>7.1} s  {result}", step.name, took.as_secs_f64());
         }
         println!("{:<24} {:>7.1} s", "in all", took.as_secs_f64());
+        let left_out = reports.iter().filter(|report| matches!(report.outcome, Outcome::LeftOut(_)));
+        let left_out: Vec<&str> = left_out.map(|report| report.step.name).collect();
+        if !left_out.is_empty() {
+            println!("== WARNING: this commit still needs cargo xtask ci {}", left_out.join(" "));
+        }
         match &*lock(&self.recorder) {
             Ok(_) => println!("== the steps that passed are recorded in {}; commit it", records::FILE),
             Err(reason) => println!("== {} lacks results of this run, because {reason}", records::FILE),

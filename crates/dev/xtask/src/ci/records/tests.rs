@@ -14,28 +14,31 @@ fn what_is_written_is_read_again() {
     let mut records = Records::default();
     assert_eq!(records.text(), HEADER);
     records.add_pass("kill9", pass_at("2027-01-04T05:38:14Z"));
-    records.leave_out("kill9", "2027-01-05T00:00:00Z");
-    let lines = "kill9                    0123456789ab 2027-01-04T05:38:14Z    75    40\n\
-                 kill9                    left-out     2027-01-05T00:00:00Z\n";
+    let lines = "kill9                    0123456789ab 2027-01-04T05:38:14Z    75    40\n";
     assert_eq!(records.text(), format!("{HEADER}{lines}"));
     assert_eq!(Records::parse(&records.text()), Ok(records));
 }
 
 #[test]
-fn a_pass_replaces_the_estimate_and_ends_being_left_out() {
+fn a_pass_replaces_the_estimate() {
     let step = table::step("kill9");
     let mut records = Records::default();
-    records.leave_out("kill9", "1");
     assert_eq!(records.date_of_pass(&step), None);
     assert_eq!(records.usual_seconds(&step), step.seconds);
     records.add_pass("kill9", pass_at("2"));
-    assert_eq!(records.left_out(&step), None);
     assert_eq!(records.usual_seconds(&step), 75);
 }
 
 #[test]
+fn the_newest_line_of_a_step_counts_after_a_merge() {
+    let records =
+        Records::parse("kill9 a 2027-01-02 1 1\nkill9 b 2027-01-03 1 1\nkill9 c 2027-01-01 1 1\n").unwrap();
+    assert_eq!(records.date_of_pass(&table::step("kill9")), Some("2027-01-03"));
+}
+
+#[test]
 fn a_malformed_line_is_refused_with_its_number() {
-    for line in ["<<<<<<< HEAD", "kill9 0123456789ab 2027-01-04T05:38:14Z long 40", "kill9 left-out"] {
+    for line in ["<<<<<<< HEAD", "kill9 0123456789ab 2027-01-04T05:38:14Z long 40", "kill9 0123456789ab"] {
         let fault = Records::parse(&format!("# header\n\n{line}\n")).unwrap_err();
         assert!(fault.starts_with(".ci/passed.txt:3: "), "{fault}");
     }
@@ -44,7 +47,7 @@ fn a_malformed_line_is_refused_with_its_number() {
 #[test]
 fn the_file_of_this_repository_names_only_steps_that_exist() {
     let records = Records::read(&Repo::open().root).unwrap();
-    for name in records.passes.keys().chain(records.left_out.keys()) {
+    for name in records.passes.keys() {
         assert!(table::all().iter().any(|step| step.name == name), "delete the step {name} from {FILE}");
     }
 }
