@@ -1,5 +1,7 @@
 //! The names of the settings of a node, its resources, and a registry in a process of its own.
 
+use klamm_config::definition::Status;
+use klamm_offered::settings::{NO_EFFECT, REFUSED, works_now};
 use klamm_offered::{Entries, List, source};
 use klamm_settings::{RegistrySettings, table};
 
@@ -14,9 +16,16 @@ fn the_settings_of_brokers_topics_groups_and_subscriptions() {
     ];
     let mut offered = Entries::new();
     for (resource, table) in tables {
-        offered.extend(table.keys().map(|name| format!("{resource} {name}")));
+        for (name, definition) in table {
+            let limit = match definition.status {
+                Status::Works | Status::Partly(_) => "",
+                Status::NoEffectYet => NO_EFFECT,
+                Status::Refused(_) => REFUSED,
+            };
+            offered.insert(format!("{resource} {name}{limit}"));
+        }
     }
-    List::read("settings/node").check(&offered);
+    List::read("settings/node").check_or(&offered, |entry| works_now(&offered, entry));
 }
 
 #[test]

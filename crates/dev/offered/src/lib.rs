@@ -11,6 +11,7 @@ pub mod library;
 mod list;
 pub mod metrics;
 pub mod routes;
+pub mod settings;
 pub mod source;
 
 use std::collections::BTreeSet;

@@ -6,6 +6,7 @@ mod running;
 
 use klamm_connect::Setting;
 use klamm_connect::settings::Support;
+use klamm_offered::settings::{NO_EFFECT, works_now};
 use klamm_offered::{Entries, List, help, source};
 
 use processes::klamm_connect;
@@ -22,7 +23,7 @@ fn the_settings_of_the_worker() {
     let mut offered: Entries = tables.concat().iter().flat_map(forms).collect();
     // The program reads those of logins and of MirrorMaker's listener itself.
     offered.extend(source::strings_with_prefixes("crates/connect/src", &["klamm.connect."]));
-    List::read("settings/connect-worker").check_or(&offered, |entry| allows_any_value(&offered, entry));
+    List::read("settings/connect-worker").check_or(&offered, |entry| works_now(&offered, entry));
 }
 
 #[test]
@@ -33,20 +34,16 @@ fn the_plugins_and_their_settings() {
         let settings = class.settings.iter().filter(|setting| !setting.is_internal);
         offered.extend(settings.flat_map(forms).map(|form| format!("{} {form}", class.name)));
     }
-    List::read("settings/connect-plugins").check_or(&offered, |entry| allows_any_value(&offered, entry));
+    List::read("settings/connect-plugins").check_or(&offered, |entry| works_now(&offered, entry));
 }
 
 /// The name of a setting, or `name=value` for each value if only some of the original's are supported.
 fn forms(setting: &Setting) -> Vec<String> {
     let name = setting.name;
     match setting.support {
-        Support::Full | Support::NoEffect(_) => vec![name.to_owned()],
+        Support::Full => vec![name.to_owned()],
+        Support::NoEffect(_) => vec![format!("{name}{NO_EFFECT}")],
         Support::Only(values) => values.iter().map(|value| format!("{name}={value}")).collect(),
         Support::DefaultOnly => vec![format!("{name}={}", setting.default.unwrap_or_default())],
     }
-}
-
-/// Whether the setting of an entry `name=value` is now supported completely.
-fn allows_any_value(offered: &Entries, entry: &str) -> bool {
-    entry.split_once('=').is_some_and(|(name, _)| offered.contains(name))
 }
