@@ -24,6 +24,8 @@ pub mod log;
 mod offsets;
 pub mod owner;
 pub mod point;
+#[cfg(test)]
+mod recorded;
 pub mod sealing;
 pub mod settings;
 #[cfg(test)]

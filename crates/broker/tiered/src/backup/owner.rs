@@ -69,7 +69,7 @@ impl Owner {
         Ok(None)
     }
 
-    fn decode(object: &[u8], is_by_transfer: bool) -> Result<Owner, BackupFault> {
+    pub(super) fn decode(object: &[u8], is_by_transfer: bool) -> Result<Owner, BackupFault> {
         let (json, _) = decode_envelope(object)?;
         let (id, cluster_id) =
             id(&json["id"]).zip(text(&json["cluster_id"])).ok_or(BackupFault::Malformed)?;

@@ -51,6 +51,35 @@ fn the_objects_equal_those_of_the_plug_in_but_for_the_checksums() {
 }
 
 #[test]
+fn a_manifest_with_checksums_and_without_aborts_keeps_its_bytes() {
+    let manifest = Manifest {
+        size: 16_428,
+        chunk_bytes: 4_096,
+        chunk_ends: None,
+        indexes: [0..24, 24..72, 72..358, 358..366, 0..0],
+        checksums: Some([1, 2, 3, u32::MAX, 0]),
+    };
+    // As texts, these epochs have another order.
+    let epochs = epochs(&[(2, 0), (10, 100)]).into();
+    let segment = RemoteSegment { epochs, has_no_aborts: true, ..sample_segment() };
+    let recorded = concat!(
+        r#"{"version":"1","chunkIndex":{"type":"fixed","originalChunkSize":4096,"originalFileSize":16428,"#,
+        r#""transformedChunkSize":4096,"finalTransformedChunkSize":44},"segmentIndexes":{"#,
+        r#""offset":{"position":0,"size":24},"timestamp":{"position":24,"size":48},"#,
+        r#""producerSnapshot":{"position":72,"size":286},"leaderEpoch":{"position":358,"size":8},"#,
+        r#""transaction":null},"compression":false,"remoteLogSegmentMetadata":{"remoteLogSegmentId":{"#,
+        r#""topicIdPartition":{"topicId":"aoZhjIiITIuULlUkNtHOVQ","topicPartition":{"topic":"orders","#,
+        r#""partition":0}},"id":"BKvNb7GDRUyga0kCwU9axw"},"startOffset":0,"endOffset":131,"#,
+        r#""maxTimestampMs":1798364479949,"brokerId":1,"eventTimestampMs":1798364483785,"#,
+        r#""segmentLeaderEpochs":{"2":0,"10":100},"txnIdxEmpty":true,"#,
+        r#""klammIndexChecksums":[1,2,3,4294967295,0]}}"#,
+    );
+    assert_eq!(manifest.encode(&partition(), &segment).unwrap(), recorded);
+    assert_eq!(Manifest::parse(recorded.as_bytes()), Ok(manifest));
+    assert_eq!(described_segment(recorded.as_bytes()), Some((partition(), segment)));
+}
+
+#[test]
 fn a_compressed_segment_has_the_chunks_and_the_table_of_the_plug_in() {
     let (layout, of) = (compressed(4096), (&partition(), &sample_segment()));
     let mut ours = uploaded(&layout, &exported());
