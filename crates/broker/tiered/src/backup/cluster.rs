@@ -4,18 +4,21 @@ use std::collections::BTreeMap;
 
 use klamm_base::Uuid;
 use klamm_log::Retention;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 
-use super::document::{BackupFault, Document, decode_envelope, id, list, number, object, text};
+use super::document::{self, BackupFault, Document};
+use super::member::{self, or_default};
 
 /// The content of `cluster.json`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedCluster {
     pub cluster_id: String,
     pub next_producer_id: i64,
     /// The last offset of the metadata log that it reflects; 0 if that is unknown.
+    #[serde(default, deserialize_with = "or_default")]
     pub metadata_offset: i64,
     /// The incarnation ids of the brokers that were registered then; empty if they are unknown.
+    #[serde(default, with = "member::lenient")]
     pub incarnations: Vec<Uuid>,
     /// The topic of the Schema Registry.
     pub schemas_topic: String,
@@ -23,25 +26,38 @@ pub struct SavedCluster {
     pub acls: Vec<SavedAcl>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedTopic {
     pub name: String,
+    #[serde(with = "member")]
     pub id: Uuid,
     pub partitions: i32,
     pub replication_factor: i16,
     /// The highest leader epoch among its partitions.
     pub leader_epoch: i32,
+    #[serde(rename = "tiered")]
     pub is_tiered: bool,
     /// Whether the backup gets its records that no segment has.
+    #[serde(rename = "records", default, deserialize_with = "or_default")]
     pub has_records: bool,
     /// The settings that override the defaults of the brokers.
     pub settings: BTreeMap<String, String>,
     /// The retention that is in effect, whether it comes from `settings` or from the defaults.
+    #[serde(flatten, with = "RetentionMembers")]
     pub retention: Retention,
 }
 
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Retention")]
+struct RetentionMembers {
+    #[serde(rename = "retention_ms")]
+    ms: i64,
+    #[serde(rename = "retention_bytes")]
+    bytes: i64,
+}
+
 /// An ACL with the codes of the protocol.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SavedAcl {
     pub resource_type: i8,
     pub name: String,
@@ -70,19 +86,11 @@ impl SavedCluster {
     }
 
     pub fn encode(&self) -> Document {
-        let mut content = json!({
-            "cluster_id": self.cluster_id,
-            "next_producer_id": self.next_producer_id,
-            "schemas_topic": self.schemas_topic,
-            "topics": Vec::from_iter(self.topics.iter().map(SavedTopic::to_json)),
-            "incarnations": Vec::from_iter(self.incarnations.iter().map(Uuid::to_string)),
-            "acls": Vec::from_iter(self.acls.iter().map(SavedAcl::to_json)),
-        });
-        // The offset also grows while nothing changes.
-        let checksum = Document::new(&content).checksum;
-        content["metadata_offset"] = self.metadata_offset.into();
+        let mut content = document::to_json(self);
         let mut document = Document::new(&content);
-        document.checksum = checksum;
+        // The offset also grows while nothing changes.
+        content.as_object_mut().expect("a struct is an object").remove("metadata_offset");
+        document.checksum = Document::new(&content).checksum;
         document
     }
 
@@ -91,86 +99,12 @@ impl SavedCluster {
     /// # Errors
     /// [`BackupFault`]
     pub fn decode(object: &[u8]) -> Result<(SavedCluster, i64), BackupFault> {
-        let (content, time_ms) = decode_envelope(object)?;
-        let cluster = SavedCluster::from_json(&content).ok_or(BackupFault::Malformed)?;
-        Ok((cluster, time_ms))
-    }
-
-    fn from_json(json: &Value) -> Option<SavedCluster> {
-        Some(SavedCluster {
-            cluster_id: text(&json["cluster_id"])?,
-            next_producer_id: json["next_producer_id"].as_i64()?,
-            metadata_offset: json["metadata_offset"].as_i64().unwrap_or(0),
-            incarnations: list(&json["incarnations"], id).unwrap_or_default(),
-            schemas_topic: text(&json["schemas_topic"])?,
-            topics: json["topics"].as_array()?.iter().map(SavedTopic::from_json).collect::<Option<_>>()?,
-            acls: json["acls"].as_array()?.iter().map(SavedAcl::from_json).collect::<Option<_>>()?,
-        })
+        document::decode(object)
     }
 }
 
 impl SavedTopic {
     pub fn is_compacted(&self) -> bool {
         self.settings.get("cleanup.policy").is_some_and(|policies| policies.contains("compact"))
-    }
-
-    pub(super) fn to_json(&self) -> Value {
-        let settings = self.settings.iter().map(|(name, value)| (name.clone(), Value::from(&**value)));
-        json!({
-            "name": self.name,
-            "id": self.id.to_string(),
-            "partitions": self.partitions,
-            "replication_factor": self.replication_factor,
-            "leader_epoch": self.leader_epoch,
-            "tiered": self.is_tiered,
-            "records": self.has_records,
-            "settings": object(settings),
-            "retention_ms": self.retention.ms,
-            "retention_bytes": self.retention.bytes,
-        })
-    }
-
-    pub(super) fn from_json(json: &Value) -> Option<SavedTopic> {
-        let setting = |(name, value): (&String, &Value)| Some((name.clone(), text(value)?));
-        Some(SavedTopic {
-            name: text(&json["name"])?,
-            id: json["id"].as_str()?.parse().ok()?,
-            partitions: number(&json["partitions"])?,
-            replication_factor: number(&json["replication_factor"])?,
-            leader_epoch: number(&json["leader_epoch"])?,
-            is_tiered: json["tiered"].as_bool()?,
-            has_records: json["records"] == true,
-            settings: json["settings"].as_object()?.iter().map(setting).collect::<Option<_>>()?,
-            retention: Retention {
-                ms: json["retention_ms"].as_i64()?,
-                bytes: json["retention_bytes"].as_i64()?,
-            },
-        })
-    }
-}
-
-impl SavedAcl {
-    fn to_json(&self) -> Value {
-        json!({
-            "resource_type": self.resource_type,
-            "name": self.name,
-            "pattern_type": self.pattern_type,
-            "principal": self.principal,
-            "host": self.host,
-            "operation": self.operation,
-            "permission": self.permission,
-        })
-    }
-
-    fn from_json(json: &Value) -> Option<SavedAcl> {
-        Some(SavedAcl {
-            resource_type: number(&json["resource_type"])?,
-            name: text(&json["name"])?,
-            pattern_type: number(&json["pattern_type"])?,
-            principal: text(&json["principal"])?,
-            host: text(&json["host"])?,
-            operation: number(&json["operation"])?,
-            permission: number(&json["permission"])?,
-        })
     }
 }

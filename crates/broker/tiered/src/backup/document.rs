@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 use klamm_records::crc::crc32c;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use crate::objects::Layout;
@@ -31,6 +33,10 @@ impl Document {
         Document { checksum: crc32c(content.as_bytes()), content }
     }
 
+    pub(super) fn of(content: &impl Serialize) -> Document {
+        Document::new(&to_json(content))
+    }
+
     /// The bytes to store: the content, wrapped with the version and the time of the backup.
     pub fn into_object(self, time_ms: i64) -> Bytes {
         format!("{{\"version\":{VERSION},\"time_ms\":{time_ms},\"content\":{}}}\n", self.content).into()
@@ -45,6 +51,22 @@ pub(super) fn decode_envelope(object: &[u8]) -> Result<(Value, i64), BackupFault
         (Some(VERSION) | None, _) => Err(BackupFault::Malformed),
         (Some(version), _) => Err(BackupFault::UnknownVersion(version)),
     }
+}
+
+/// The content and the time of an object.
+pub(super) fn decode<T: DeserializeOwned>(object: &[u8]) -> Result<(T, i64), BackupFault> {
+    let (content, time_ms) = decode_envelope(object)?;
+    Ok((from_json(content)?, time_ms))
+}
+
+/// A [`Value`] sorts its members by name, so the bytes of an object do not depend on the order of a struct's fields.
+pub(super) fn to_json(content: &impl Serialize) -> Value {
+    serde_json::to_value(content).expect("the keys of all maps are texts")
+}
+
+/// The message of serde is dropped, because it may quote a secret.
+pub(super) fn from_json<T: DeserializeOwned>(content: Value) -> Result<T, BackupFault> {
+    serde_json::from_value(content).map_err(|_| BackupFault::Malformed)
 }
 
 pub(super) fn object(members: impl Iterator<Item = (String, Value)>) -> Value {
@@ -72,8 +94,4 @@ impl BackupFault {
 /// Reads each element of an array.
 pub(super) fn list<T>(json: &Value, read: impl Fn(&Value) -> Option<T>) -> Option<Vec<T>> {
     json.as_array()?.iter().map(read).collect()
-}
-
-pub(super) fn id(json: &Value) -> Option<klamm_base::Uuid> {
-    json.as_str()?.parse().ok()
 }

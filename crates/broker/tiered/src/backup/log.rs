@@ -10,10 +10,12 @@ use klamm_base::{TopicIdPartition, Uuid};
 use klamm_log::epochs::EpochEntry;
 use klamm_records::crc::crc32c;
 use klamm_settings::remote::{ChunkCompression, LayoutSettings};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::cluster::SavedTopic;
-use super::document::{BackupFault, Document, decode_envelope, id, list, number, text};
+use super::document::{self, BackupFault, Document, number, text};
+use super::member::{self, Member, or_default};
 use crate::objects::Layout;
 
 pub const HEAD: &str = ".head";
@@ -93,18 +95,21 @@ pub struct Chunk {
 }
 
 /// The chunks of a copy.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chunks {
     /// The copy has all records from this offset on.
     pub start: i64,
+    #[serde(rename = "chunks", with = "member")]
     pub all: Vec<Chunk>,
     /// When the first was read from the log.
     pub begun_ms: i64,
     /// No record after the chunks was committed, or at least none that concerns them was compacted, before this time.
     pub current_ms: i64,
     /// The fingerprint of the key, if they and the tail are encrypted.
+    #[serde(default, deserialize_with = "or_default")]
     pub key_id: Option<u64>,
     /// Each of them, and the tail, is a Zstandard frame.
+    #[serde(rename = "compressed", default, deserialize_with = "or_default")]
     pub is_compressed: bool,
 }
 
@@ -164,11 +169,14 @@ impl Chunks {
 }
 
 /// The content of a head, without its tail.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
+    /// It is stored next to the content, as in all objects.
+    #[serde(skip)]
     pub time_ms: i64,
     /// The list of topics lacks one that is very new or was deleted.
     pub topic: SavedTopic,
+    #[serde(flatten)]
     pub chunks: Chunks,
     pub log_start: i64,
     /// The high watermark, at which the tail ends.
@@ -176,38 +184,25 @@ pub struct Head {
     /// The copy has the ends of all transactions that begin below this offset.
     pub stable_end: i64,
     /// The leader epochs of the log, including that of the writer.
+    #[serde(with = "member")]
     pub epochs: Vec<EpochEntry>,
     /// The checksum of the last batch, and the id and the end of the last remote segment. A cluster on restored disks uses
     /// leader epochs again, so only these show whether it has the same records.
+    #[serde(default, deserialize_with = "or_default")]
     pub last_crc: Option<u32>,
+    #[serde(default, with = "member::lenient")]
     pub last_segment: Option<(Uuid, i64)>,
     /// Segments in the store that belong to an abandoned history.
+    #[serde(with = "member")]
     pub abandoned: Vec<Uuid>,
     /// The copy has no records, because they may contain passwords and there is no key.
+    #[serde(rename = "withheld")]
     pub is_withheld: bool,
 }
 
 impl Head {
     pub fn encode(&self, tail: &[u8]) -> Bytes {
-        let Chunks { start, all, begun_ms, current_ms, key_id, is_compressed } = &self.chunks;
-        let content = json!({
-            "topic": self.topic.to_json(),
-            "start": start,
-            "chunks": Vec::from_iter(all.iter().map(|it| json!([it.name, it.end, it.bytes, it.crc]))),
-            "begun_ms": begun_ms,
-            "current_ms": current_ms,
-            "key_id": key_id,
-            "compressed": is_compressed,
-            "log_start": self.log_start,
-            "end": self.end,
-            "stable_end": self.stable_end,
-            "epochs": Vec::from_iter(self.epochs.iter().map(|it| json!([it.epoch, it.start_offset]))),
-            "last_crc": self.last_crc,
-            "last_segment": self.last_segment.map(|(id, end)| json!([id.to_string(), end])),
-            "abandoned": Vec::from_iter(self.abandoned.iter().map(Uuid::to_string)),
-            "withheld": self.is_withheld,
-        });
-        let mut object = [&Document::new(&content).into_object(self.time_ms), tail].concat();
+        let mut object = [&Document::of(self).into_object(self.time_ms), tail].concat();
         object.put_u32(crc32c(&object));
         object.into()
     }
@@ -220,41 +215,43 @@ impl Head {
         let intact = object.split_last_chunk().filter(|(rest, crc)| crc32c(rest).to_be_bytes() == **crc);
         let (content, _) = intact.ok_or(BackupFault::Malformed)?;
         let line_end = content.iter().position(|byte| *byte == b'\n').ok_or(BackupFault::Malformed)?;
-        let (json, time_ms) = decode_envelope(&content[..line_end])?;
-        let head = Head::from_json(&json, time_ms).ok_or(BackupFault::Malformed)?;
-        Ok((head, object.slice(line_end + 1..content.len())))
+        let (head, time_ms) = document::decode(&content[..line_end])?;
+        Ok((Head { time_ms, ..head }, object.slice(line_end + 1..content.len())))
+    }
+}
+
+impl Member for Chunk {
+    fn to_json(&self) -> Value {
+        json!([self.name, self.end, self.bytes, self.crc])
     }
 
-    fn from_json(json: &Value, time_ms: i64) -> Option<Head> {
-        let chunk = |row: &Value| {
-            Some(Chunk {
-                name: text(&row[0])?,
-                end: number(&row[1])?,
-                bytes: number(&row[2])?,
-                crc: number(&row[3])?,
-            })
-        };
-        let epoch =
-            |row: &Value| Some(EpochEntry { epoch: number(&row[0])?, start_offset: number(&row[1])? });
-        Some(Head {
-            time_ms,
-            topic: SavedTopic::from_json(&json["topic"])?,
-            chunks: Chunks {
-                start: number(&json["start"])?,
-                all: list(&json["chunks"], chunk)?,
-                begun_ms: number(&json["begun_ms"])?,
-                current_ms: number(&json["current_ms"])?,
-                key_id: json["key_id"].as_u64(),
-                is_compressed: json["compressed"] == true,
-            },
-            log_start: number(&json["log_start"])?,
-            end: number(&json["end"])?,
-            stable_end: number(&json["stable_end"])?,
-            epochs: list(&json["epochs"], epoch)?,
-            last_crc: number(&json["last_crc"]),
-            last_segment: id(&json["last_segment"][0]).zip(number(&json["last_segment"][1])),
-            abandoned: list(&json["abandoned"], id)?,
-            is_withheld: json["withheld"].as_bool()?,
+    fn from_json(row: &Value) -> Option<Chunk> {
+        Some(Chunk {
+            name: text(&row[0])?,
+            end: number(&row[1])?,
+            bytes: number(&row[2])?,
+            crc: number(&row[3])?,
         })
+    }
+}
+
+impl Member for EpochEntry {
+    fn to_json(&self) -> Value {
+        json!([self.epoch, self.start_offset])
+    }
+
+    fn from_json(row: &Value) -> Option<EpochEntry> {
+        Some(EpochEntry { epoch: number(&row[0])?, start_offset: number(&row[1])? })
+    }
+}
+
+/// The id and the end of a segment.
+impl Member for (Uuid, i64) {
+    fn to_json(&self) -> Value {
+        json!([self.0.to_json(), self.1])
+    }
+
+    fn from_json(row: &Value) -> Option<(Uuid, i64)> {
+        Uuid::from_json(&row[0]).zip(number(&row[1]))
     }
 }

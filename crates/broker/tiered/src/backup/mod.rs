@@ -13,7 +13,8 @@
 //! The id is that of the topic `__remote_log_metadata`, so a new cluster overwrites nothing even if it has
 //! the same cluster id.
 //!
-//! * `document` – the JSON that all objects share; [`sealing`] – encryption; [`connectors`] – recognizes the topics of Connect
+//! * `document` – the JSON that all objects share; `member` – ids, bytes and rows in it
+//! * [`sealing`] – encryption; [`connectors`] – recognizes the topics of Connect
 
 mod cluster;
 pub mod connectors;
@@ -21,6 +22,7 @@ mod document;
 pub mod hold;
 pub mod journal;
 pub mod log;
+mod member;
 mod offsets;
 pub mod owner;
 pub mod point;

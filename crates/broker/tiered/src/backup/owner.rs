@@ -5,21 +5,24 @@
 //! never deleted, because a former owner may come back at any time.
 
 use klamm_base::Uuid;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
-use super::document::{BackupFault, Document, decode_envelope, id, text};
+use super::document::{self, BackupFault, Document};
+use super::member;
 use crate::objects::Layout;
 use crate::store::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
 pub const FOLDER: &str = "owners";
 
 /// A cluster as the owner of a topic.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Owner {
     /// The id of its backup.
+    #[serde(with = "member")]
     pub id: Uuid,
     pub cluster_id: String,
-    /// It has got the topic from a restore. Otherwise it has created it.
+    /// It has got the topic from a restore. Otherwise it has created it. The key of the object stores this.
+    #[serde(skip)]
     pub is_by_transfer: bool,
 }
 
@@ -38,8 +41,7 @@ impl Owner {
 
     /// The request that makes this cluster the owner of a topic.
     pub fn put(&self, layout: &Layout, topic_id: Uuid, now_ms: i64) -> StoreRequest {
-        let content = json!({ "id": self.id.to_string(), "cluster_id": self.cluster_id });
-        let content = Box::new(Document::new(&content).into_object(now_ms));
+        let content = Box::new(Document::of(self).into_object(now_ms));
         StoreRequest::Put { key: key(layout, topic_id, self.is_by_transfer), content }
     }
 
@@ -70,9 +72,7 @@ impl Owner {
     }
 
     pub(super) fn decode(object: &[u8], is_by_transfer: bool) -> Result<Owner, BackupFault> {
-        let (json, _) = decode_envelope(object)?;
-        let (id, cluster_id) =
-            id(&json["id"]).zip(text(&json["cluster_id"])).ok_or(BackupFault::Malformed)?;
-        Ok(Owner { id, cluster_id, is_by_transfer })
+        let (owner, _) = document::decode(object)?;
+        Ok(Owner { is_by_transfer, ..owner })
     }
 }

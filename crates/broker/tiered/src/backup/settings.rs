@@ -7,20 +7,22 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_base::{Uuid, base64};
+use klamm_base::Uuid;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::ConfigResourceType;
 use klamm_settings::table;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::document::{BackupFault, Document, decode_envelope, number, text};
+use super::document::{self, BackupFault, Document, decode_envelope, text};
+use super::member::{self, Member};
 use super::sealing::Key;
 
 pub const SETTINGS_OBJECT: &str = "settings.json";
 const LINK_PREFIX: &str = "klamm.link.";
 
 /// The content of `settings.json`.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SavedSettings {
     pub credentials: Vec<SavedCredential>,
     pub quotas: Vec<SavedQuota>,
@@ -30,11 +32,12 @@ pub struct SavedSettings {
     pub delegation_tokens: usize,
     pub features: BTreeMap<String, i16>,
     /// The object has a sealed part, but the reader has no key or another one.
+    #[serde(skip)]
     pub is_locked: bool,
 }
 
 /// What a user has for one mechanism of SCRAM.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SavedCredential {
     pub user: String,
     pub mechanism: i8,
@@ -42,23 +45,27 @@ pub struct SavedCredential {
     pub keys: Option<SavedKeys>,
 }
 
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct SavedKeys {
     pub iterations: i32,
+    #[serde(with = "member")]
     pub salt: Bytes,
+    #[serde(with = "member")]
     pub stored_key: Bytes,
+    #[serde(with = "member")]
     pub server_key: Bytes,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SavedQuota {
     /// Names by type, where `None` is the default of the type.
     pub entity: BTreeMap<String, Option<String>>,
     pub name: String,
+    #[serde(with = "member")]
     pub value: f64,
 }
 
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct SavedSetting {
     /// The code of the protocol.
     pub resource_type: i8,
@@ -112,12 +119,12 @@ impl SavedSettings {
 
     /// The checksum of the result covers the secrets, so it must not be stored.
     pub fn encode(&self, key: Option<&Key>, random: Uuid) -> Document {
-        let mut content = self.without_secrets().to_json();
+        let mut content = document::to_json(&self.without_secrets());
         let Some(key) = key else { return Document::new(&content) };
-        let whole = self.to_json();
+        let whole = document::to_json(self);
         let sealed = key.seal(SETTINGS_OBJECT, whole.to_string().as_bytes(), random);
         content["key_id"] = key.id().to_string().into();
-        content["sealed"] = base64::encode(&sealed).into();
+        content["sealed"] = sealed.to_json();
         let mut document = Document::new(&content);
         document.checksum = Document::new(&whole).checksum;
         document
@@ -134,7 +141,8 @@ impl SavedSettings {
         {
             content = open(&content["sealed"], key).ok_or(BackupFault::Malformed)?;
         }
-        Ok((SavedSettings::from_json(&content).ok_or(BackupFault::Malformed)?, time_ms))
+        let is_locked = !content["sealed"].is_null();
+        Ok((SavedSettings { is_locked, ..document::from_json(content)? }, time_ms))
     }
 
     fn without_secrets(&self) -> SavedSettings {
@@ -146,69 +154,6 @@ impl SavedSettings {
             .filter(|setting| setting.is_secret())
             .for_each(|setting| setting.value = None);
         public
-    }
-
-    fn to_json(&self) -> Value {
-        json!({
-            "credentials": Vec::from_iter(self.credentials.iter().map(SavedCredential::to_json)),
-            "quotas": Vec::from_iter(self.quotas.iter().map(SavedQuota::to_json)),
-            "settings": Vec::from_iter(self.settings.iter().map(SavedSetting::to_json)),
-            "delegation_tokens": self.delegation_tokens,
-            "features": self.features,
-        })
-    }
-
-    fn from_json(json: &Value) -> Option<SavedSettings> {
-        Some(SavedSettings {
-            credentials: list(&json["credentials"], SavedCredential::from_json)?,
-            quotas: list(&json["quotas"], SavedQuota::from_json)?,
-            settings: list(&json["settings"], SavedSetting::from_json)?,
-            delegation_tokens: number(&json["delegation_tokens"])?,
-            features: serde_json::from_value(json["features"].clone()).ok()?,
-            is_locked: !json["sealed"].is_null(),
-        })
-    }
-}
-
-impl SavedCredential {
-    fn to_json(&self) -> Value {
-        let keys = self.keys.as_ref().map(|keys| {
-            json!({
-                "iterations": keys.iterations,
-                "salt": base64::encode(&keys.salt),
-                "stored_key": base64::encode(&keys.stored_key),
-                "server_key": base64::encode(&keys.server_key),
-            })
-        });
-        json!({ "user": self.user, "mechanism": self.mechanism, "keys": keys })
-    }
-
-    fn from_json(json: &Value) -> Option<SavedCredential> {
-        let keys = match &json["keys"] {
-            Value::Null => None,
-            keys => Some(SavedKeys {
-                iterations: number(&keys["iterations"])?,
-                salt: binary(&keys["salt"])?,
-                stored_key: binary(&keys["stored_key"])?,
-                server_key: binary(&keys["server_key"])?,
-            }),
-        };
-        Some(SavedCredential { user: text(&json["user"])?, mechanism: number(&json["mechanism"])?, keys })
-    }
-}
-
-impl SavedQuota {
-    /// The value is a text, because JSON has no infinite numbers.
-    fn to_json(&self) -> Value {
-        json!({ "entity": self.entity, "name": self.name, "value": self.value.to_string() })
-    }
-
-    fn from_json(json: &Value) -> Option<SavedQuota> {
-        Some(SavedQuota {
-            entity: serde_json::from_value(json["entity"].clone()).ok()?,
-            name: text(&json["name"])?,
-            value: json["value"].as_str()?.parse().ok()?,
-        })
     }
 }
 
@@ -222,24 +167,6 @@ impl SavedSetting {
             _ => return true,
         };
         rows.get(self.name.as_str()).is_none_or(|row| row.sensitive())
-    }
-
-    fn to_json(&self) -> Value {
-        json!({
-            "resource_type": self.resource_type,
-            "resource": self.resource,
-            "name": self.name,
-            "value": self.value,
-        })
-    }
-
-    fn from_json(json: &Value) -> Option<SavedSetting> {
-        Some(SavedSetting {
-            resource_type: number(&json["resource_type"])?,
-            resource: text(&json["resource"])?,
-            name: text(&json["name"])?,
-            value: serde_json::from_value(json["value"].clone()).ok()?,
-        })
     }
 }
 
@@ -255,17 +182,9 @@ pub fn link_of(setting: &str) -> Option<&str> {
 }
 
 fn open(sealed: &Value, key: &Key) -> Option<Value> {
-    let sealed = binary(sealed)?;
+    let sealed = Bytes::from_json(sealed)?;
     let plain = key.open(SETTINGS_OBJECT, &sealed)?;
     serde_json::from_slice(&plain).ok()
-}
-
-fn binary(json: &Value) -> Option<Bytes> {
-    base64::decode(json.as_str()?).map(Bytes::from)
-}
-
-fn list<T>(json: &Value, read: fn(&Value) -> Option<T>) -> Option<Vec<T>> {
-    json.as_array()?.iter().map(read).collect()
 }
 
 impl fmt::Debug for SavedKeys {
