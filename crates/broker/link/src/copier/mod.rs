@@ -287,6 +287,11 @@ impl Copier {
         let high_watermark = self.source_end.unwrap_or(local.end);
         self.freshness.aim_at(high_watermark, began.wall_ms);
         let end = batches.last().map_or(local.end, |last| last.header.next_offset());
+        assert!(
+            self.stop.is_none(),
+            "invariant 82: a copy that has stopped at {} is confirmed up to {end}",
+            local.end
+        );
         self.lagging_since = (end < high_watermark).then(|| self.lagging_since.unwrap_or(now.mono));
         self.confirmed_at = Some(began.mono);
         // A missing batch stays a fault until the copy advances.

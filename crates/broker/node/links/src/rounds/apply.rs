@@ -16,6 +16,7 @@ const LOG_STARTS_INTERVAL_MS: i64 = 60_000;
 
 impl Rounds {
     pub(super) async fn apply(&mut self, point: Point) -> Result<(), Fault> {
+        point.assert_reached();
         let time_ms = point.round.time_ms;
         let must_repeat = self.is_promoting();
         self.committer.commit_groups(&self.link, &point.round.offsets, &point.ids, must_repeat).await?;

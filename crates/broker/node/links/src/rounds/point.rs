@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use klamm_base::{TopicIdPartition, Uuid};
 use klamm_link::copier::has_repartition_name;
 use klamm_link::definition;
-use klamm_link::rounds::Observation;
+use klamm_link::rounds::{GroupOffset, Observation};
 use klamm_link::topic::TopicLink;
 use klamm_metadata::MetadataImage;
 use klamm_wire::link::{AwaitedPartition, ProgressQuery, RoundsStatus};
@@ -73,6 +73,28 @@ impl Point {
             .map(|(awaited, _)| awaited.clone());
         self.behind = behind.into_iter().map(|(awaited, _)| awaited).collect();
         furthest
+    }
+
+    /// Checks what the commit of its offsets relies on. [`klamm_link::rounds::History::add`] has lowered or dropped the
+    /// offsets that the source's partitions do not have.
+    pub fn assert_reached(&self) {
+        let time_ms = self.round.time_ms;
+        assert!(
+            self.behind.is_empty(),
+            "invariant 78: the point of {time_ms} is applied while {} partitions are behind it",
+            self.behind.len()
+        );
+        for (group, offsets) in &self.round.offsets {
+            for GroupOffset { topic, partition, offset, .. } in offsets {
+                let span = self.round.topics.get(topic).and_then(|spans| spans.get(*partition as usize));
+                let watermark = span.map_or(-1, |span| span.watermark);
+                assert!(
+                    (0..=watermark).contains(offset),
+                    "invariant 79: the group {group} gets the offset {offset} of {topic}-{partition}, whose watermark \
+                     at {time_ms} is {watermark}"
+                );
+            }
+        }
     }
 }
 

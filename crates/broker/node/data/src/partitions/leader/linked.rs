@@ -85,8 +85,16 @@ impl Partition {
         }
         for Batch { header, bytes } in append.batches {
             let header = BatchHeader { partition_leader_epoch: leader_epoch, ..header };
+            state.assert_continues_copy(&header);
             let appended = self.append_own(&mut state, &header, bytes, AppendOrigin::Replication, append.now);
             appended.map_err(|cause| LinkedAppendFailure::Batch { offset: header.base_offset, cause })?;
+            let end = state.log.ends().assigned.offset;
+            assert!(
+                end == header.next_offset(),
+                "invariant 76: {}: the copy ends at {end} after the source's batch that ends at {}",
+                state.log.topic_partition(),
+                header.next_offset()
+            );
         }
         let end = state.log.ends().assigned.offset;
         let must_wait = state.replica.append_outcome(Acks::Leader, end).is_none();
@@ -168,6 +176,13 @@ impl Partition {
                 self.append_own(&mut state, &header, bytes.clone(), AppendOrigin::Coordinator, now);
             appended.map_err(|cause| cause.code())?;
         }
+        let still_open = open_copied(&state).count();
+        assert!(
+            still_open == 0,
+            "invariant 81: {}: {still_open} copied transactions are open after {} markers",
+            state.log.topic_partition(),
+            markers.len()
+        );
         Ok(markers.into_iter().map(|(open, _)| open).collect())
     }
 
@@ -205,6 +220,25 @@ impl State {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         self.replica.check_append(Acks::All)
+    }
+
+    /// No source can cause a failure here: [`klamm_link::batches::prepare`] drops the batches whose offsets fall and tags
+    /// the producers, and the copier stops at a batch that begins before the end.
+    fn assert_continues_copy(&self, header: &BatchHeader) {
+        let end = self.log.ends().assigned.offset;
+        assert!(
+            header.base_offset >= end,
+            "invariant 83: {}: a copied batch begins at {}, before the end {end}",
+            self.log.topic_partition(),
+            header.base_offset
+        );
+        assert!(
+            header.producer_id < 0 || producer_id::is_copied(header.producer_id),
+            "invariant 84: {}: the copied batch at {} has the producer id {}, which has no tag",
+            self.log.topic_partition(),
+            header.base_offset,
+            header.producer_id
+        );
     }
 }
 
