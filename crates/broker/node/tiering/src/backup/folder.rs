@@ -60,6 +60,11 @@ impl Folder {
         chunks.all.iter().all(|chunk| self.objects.contains_key(&chunk.name))
     }
 
+    /// Whether an object is known, and has no time for its deletion.
+    pub fn keeps(&self, name: &str) -> bool {
+        self.objects.get(name) == Some(&None)
+    }
+
     /// Keeps the present objects for a day, because they have records that the log lacks.
     pub fn abandon(&mut self, now_ms: i64) {
         self.objects.extend(self.head.take().map(|name| (name, None)));
@@ -93,6 +98,11 @@ impl Folder {
     }
 
     pub async fn delete(&mut self, backup: &Backup, name: &str) -> Result<(), StoreFault> {
+        assert!(
+            self.head.as_deref() != Some(name),
+            "invariant 86: the newest head {}{name} is deleted",
+            self.path
+        );
         backup.delete(format!("{}{name}", self.path)).await?;
         self.objects.remove(name);
         Ok(())

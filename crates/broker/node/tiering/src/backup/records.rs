@@ -305,13 +305,54 @@ impl Pass<'_> {
                     is_withheld: copy.is_withheld,
                     ..self.head(&replica, chunks, time_ms)
                 };
+                self.assert_restorable(&head, end, &copy.folder);
                 self.put(&mut copy.folder, bytes, Some(head)).await?;
                 copy.folder.keep_only(chunks, self.backup.now_ms());
                 copy.written = Some(ends(&replica));
                 return Ok(());
             }
+            assert!(
+                end > chunks.end(),
+                "invariant 85: {}: a chunk that begins at {} ends at {end}",
+                self.partition_name(),
+                chunks.end()
+            );
             chunks.all.push(Chunk { end, ..self.put(&mut copy.folder, bytes, None).await? });
         }
+    }
+
+    /// Checks a head before it replaces the last one. The log was read up to `tail_end` for it.
+    ///
+    /// Its first chunks may come from a stored head, so nothing is asserted about their offsets. They were dropped if the
+    /// folder lacked one, or if they had another key or compression.
+    fn assert_restorable(&self, head: &Head, tail_end: i64, folder: &Folder) {
+        let Head { chunks, end, stable_end, .. } = head;
+        let name = self.partition_name();
+        assert!(
+            chunks.start <= *end && stable_end <= end,
+            "invariant 85: {name}: a head that ends at {end} has the start {} and the stable end {stable_end}",
+            chunks.start
+        );
+        if head.is_withheld {
+            let count = chunks.all.len();
+            assert!(count == 0, "invariant 88: {name}: {count} chunks of a withheld log are kept");
+        } else {
+            assert!(
+                tail_end >= *end,
+                "invariant 85: {name}: a head claims {end}, but its tail ends at {tail_end}"
+            );
+        }
+        let unkept = chunks.all.iter().filter(|chunk| !folder.keeps(&chunk.name)).count();
+        assert!(unkept == 0, "invariant 86: {name}: {unkept} of {} chunks may be deleted", chunks.all.len());
+        assert!(
+            chunks.key_id == self.key().map(Key::id) && chunks.is_compressed == self.is_compressed(),
+            "invariant 87: {name}: the tail from {} on has another key or compression than its head states",
+            chunks.end()
+        );
+    }
+
+    fn partition_name(&self) -> RemotePartition {
+        RemotePartition { topic: self.partition.topic.clone(), id: self.partition.id }
     }
 
     /// The `known` chunks as far as the next head can use them. If they change, that head must be `written`.
