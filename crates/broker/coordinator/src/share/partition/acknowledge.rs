@@ -221,6 +221,14 @@ impl SharePartition {
             flight.first,
             flight.last
         );
+        // The caller has taken these offsets out of `flights`, or they have never been there.
+        let next_in_flight = self.flights.at_or_after(flight.first).map(|other| other.first);
+        assert!(
+            next_in_flight.is_none_or(|offset| offset > flight.last),
+            "invariant 89: the offsets {} to {} get an outcome, but some are locked or have one already",
+            flight.first,
+            flight.last
+        );
         self.store(StateRange { first: flight.first, last: flight.last, state, count: flight.count });
         if let Outcome::Available { from_ms } = outcome
             && self.has_index()

@@ -342,6 +342,13 @@ impl SharePartition {
     ) -> Acquired {
         let first = range.first;
         let last = range.last;
+        // The state below the start is forgotten, so `piece` would take those offsets for available.
+        assert!(
+            first >= self.start,
+            "invariant 47: {} acquires the offset {first}, but all below {} are finished",
+            demand.member_id,
+            self.start
+        );
         let piece = self.piece(first, last);
         assert!(
             matches!(piece.kind, PieceKind::Available { .. }) && piece.last == last,

@@ -31,7 +31,13 @@ impl SharePartition {
         }
         let below = self.stored.iter().take_while(|range| range.first < log_start);
         let dead: Vec<StateRange> = below.filter(|range| range.state == ARCHIVING).collect();
-        self.start = dead.first().map_or(log_start, |range| range.first);
+        let start = dead.first().map_or(log_start, |range| range.first);
+        assert!(
+            start >= self.start,
+            "invariant 47: the start offset goes from {} back to {start}",
+            self.start
+        );
+        self.start = start;
         let mut next = self.start;
         for (first, last) in
             dead.iter().map(|range| (range.first, range.last)).chain([(log_start, log_start)])

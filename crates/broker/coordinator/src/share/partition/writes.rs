@@ -116,6 +116,12 @@ impl SharePartition {
 
     /// The write in flight is committed: its changes take effect.
     pub fn end_write(&mut self) {
+        assert!(
+            self.writes.begun == self.writes.committed + 1,
+            "invariant 90: a write ends after {} have begun and {} are committed",
+            self.writes.begun,
+            self.writes.committed
+        );
         self.writes.committed = self.writes.begun;
         let committed = self.writes.committed;
         let is_stored =

@@ -235,6 +235,12 @@ fn next_step(leader: &mut LeaderState, write: u64) -> Result<Step, ErrorCode> {
         return Ok(Step::Done);
     }
     if let Some(state) = partition.begin_write(leader_epoch) {
+        // The request is confirmed as soon as this write is committed.
+        let begun = partition.last_write();
+        assert!(
+            begun == write,
+            "invariant 90: the write {begun} would confirm a change of the write {write}"
+        );
         return Ok(Step::Write(state));
     }
     let gather = Gather::new(1);
