@@ -19,6 +19,9 @@
 mod cluster;
 pub mod connectors;
 mod document;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 pub mod hold;
 pub mod journal;
 pub mod log;

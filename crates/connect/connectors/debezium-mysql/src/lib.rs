@@ -12,6 +12,9 @@
 mod binlog;
 mod capture;
 mod events;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod gtid;
 mod history;
 mod incremental;

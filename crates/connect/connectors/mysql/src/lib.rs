@@ -17,6 +17,9 @@
 mod binlog;
 mod client;
 mod error;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
 mod login;
 mod options;
 mod packets;

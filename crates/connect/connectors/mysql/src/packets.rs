@@ -31,6 +31,12 @@ pub struct Input {
     pub length_max: usize,
 }
 
+impl Default for Input {
+    fn default() -> Input {
+        Input::new()
+    }
+}
+
 impl Input {
     pub fn new() -> Input {
         Input {

@@ -96,6 +96,14 @@ async fn encrypt(
     Ok(socket)
 }
 
+/// The greeting names the server's default. If the user has another plug-in, the server asks for that next.
+pub fn first_plugin(greeting: &HandshakePacket<'_>) -> AuthPlugin<'static> {
+    match greeting.auth_plugin() {
+        Some(AuthPlugin::CachingSha2Password) => AuthPlugin::CachingSha2Password,
+        _ => AuthPlugin::MysqlNativePassword,
+    }
+}
+
 async fn log_in(
     socket: &mut Socket,
     options: &Options,
@@ -109,9 +117,7 @@ async fn log_in(
         retrieves_public_key: options.retrieves_public_key,
         nonce: greeting.nonce(),
     };
-    // The greeting names the server's default. If the user has another plug-in, the server asks for that next.
-    let plugin = greeting.auth_plugin().filter(|plugin| *plugin == AuthPlugin::CachingSha2Password);
-    let plugin = plugin.unwrap_or(AuthPlugin::MysqlNativePassword);
+    let plugin = first_plugin(greeting);
     let mut login = Login::new(credentials, &plugin)?;
     let names_database = capabilities.contains(CapabilityFlags::CLIENT_CONNECT_WITH_DB);
     let response = HandshakeResponse::new(

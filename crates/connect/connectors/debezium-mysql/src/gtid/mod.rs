@@ -5,11 +5,11 @@ mod set;
 
 use std::fmt;
 
-pub(crate) use set::GtidSet;
+pub use set::GtidSet;
 
 /// Where a transaction of MySQL was first committed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Origin {
+pub struct Origin {
     pub uuid: u128,
     /// Empty unless the session has set a tag, which is possible since MySQL 8.3.
     pub tag: String,
@@ -37,7 +37,7 @@ impl fmt::Display for Origin {
 
 /// The identifier of one transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Gtid {
+pub enum Gtid {
     MySql { origin: Origin, number: u64 },
     MariaDb { domain: u32, server_id: u32, number: u64 },
 }

@@ -15,7 +15,7 @@ struct Latest {
 
 /// A GTID set of MySQL, or a GTID position of MariaDB.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct GtidSet {
+pub struct GtidSet {
     origins: BTreeMap<Origin, Intervals>,
     domains: BTreeMap<u32, Latest>,
 }

@@ -22,6 +22,8 @@ mod text;
 
 pub use binary::Charset;
 pub use binary::RowDecoder;
+#[cfg(feature = "fuzzing")]
+pub use binary::json_text;
 pub use codec::Codec;
 pub use converters::Converters;
 pub use declared::describe;

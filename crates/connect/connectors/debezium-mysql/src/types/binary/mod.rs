@@ -16,3 +16,5 @@ mod times;
 
 pub use charset::Charset;
 pub use decoder::RowDecoder;
+#[cfg(feature = "fuzzing")]
+pub use json::text as json_text;
