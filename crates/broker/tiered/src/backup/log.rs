@@ -143,8 +143,9 @@ impl Chunks {
         self.all.last().map_or(self.start, |chunk| chunk.end)
     }
 
+    /// The sum saturates, because a stored head may state any sizes.
     pub fn bytes(&self) -> u64 {
-        self.all.iter().map(|chunk| chunk.bytes).sum()
+        self.all.iter().map(|chunk| chunk.bytes).fold(0, u64::saturating_add)
     }
 
     /// Forgets the chunks that end at `start` or before.

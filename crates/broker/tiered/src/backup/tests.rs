@@ -57,6 +57,13 @@ fn a_head_is_read_as_it_was_written_or_not_at_all() {
 }
 
 #[test]
+fn the_sizes_of_stored_chunks_do_not_overflow() {
+    let huge = Chunk { bytes: i64::MAX as u64, ..head().chunks.all.remove(0) };
+    let stored = Head { chunks: Chunks { all: vec![huge; 3], ..head().chunks }, ..head() }.encode(b"");
+    assert_eq!(Head::decode(&stored).unwrap().0.chunks.bytes(), u64::MAX);
+}
+
+#[test]
 fn names_ascend_within_and_across_leaderships() {
     let mut found = Vec::new();
     for random in (0..12).rev() {
