@@ -34,6 +34,10 @@ impl Start {
         let description = FormatDescriptionEvent::new(BinlogVersion::Version4);
         let context = BinlogCtx::new(BinlogEventHeader::LEN + data.len(), &description, kind);
         let event: GtidEvent = ParseBuf(data).parse(context).ok()?;
+        // Only an anonymous event has the number 0. An offset that contained it could not be read again.
+        if event.gno() == 0 {
+            return None;
+        }
         let tag = event.tag().map(Tag::to_string).unwrap_or_default();
         let origin = Origin { uuid: u128::from_be_bytes(event.sid()), tag };
         let gtid = Gtid::MySql { origin, number: event.gno() };

@@ -92,6 +92,13 @@ fn an_unknown_event_is_refused() {
 }
 
 #[test]
+fn a_gtid_with_the_number_0_is_refused() {
+    let gtid = |number: u64| packet(kind::GTID, &[&[1; 17][..], &number.to_le_bytes()].concat());
+    assert!(committed(&[gtid(1)]).is_ok());
+    assert!(committed(&[gtid(0)]).unwrap_err().message.contains("malformed"));
+}
+
+#[test]
 fn the_checksum_covers_each_bit() {
     let description = packet(kind::FORMAT_DESCRIPTION, &[1, 0, 0, 0, 0]);
     let mut valid = packet(kind::XID, &[0; 12])[..Header::SIZE + 8].to_vec();
