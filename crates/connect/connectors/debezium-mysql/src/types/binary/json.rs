@@ -114,6 +114,10 @@ impl Writer<'_> {
 
     /// Where Java would print an exponent, Debezium writes all digits of the binary number. It has at most 1074.
     fn double(&mut self, number: f64) -> Option<()> {
+        // The server stores only finite numbers, and JSON has no others.
+        if !number.is_finite() {
+            return None;
+        }
         let has_exponent = number != 0.0 && !(1e-3..1e7).contains(&number.abs());
         if self.is_exact || !has_exponent {
             return self.plain(Value::Float64(number));
@@ -155,4 +159,20 @@ fn opaque_text(kind: ColumnType, bytes: &[u8], is_exact: bool) -> Option<String>
 fn labelled_base64(kind: ColumnType, bytes: &[u8]) -> String {
     let lines: Vec<_> = bytes.chunks(57).map(base64::encode).collect();
     format!("base64:type{}:{}", kind as u8, lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_that_is_not_finite_is_refused() {
+        const DOUBLE: u8 = 0x0b;
+        for is_exact in [false, true] {
+            let read =
+                |number: f64| text(&[&[DOUBLE][..], &number.to_le_bytes()].concat(), is_exact, &mut None);
+            assert_eq!(read(0.5).as_deref(), Some("0.5"));
+            assert_eq!([f64::NAN, f64::INFINITY, f64::NEG_INFINITY].map(read), [None, None, None]);
+        }
+    }
 }
