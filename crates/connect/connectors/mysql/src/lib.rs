@@ -10,7 +10,8 @@
 //!
 //! - `client`: [`Connection`] and its statements; `binlog`: the binary log; `row`: results
 //! - `options`: where and how to connect; `properties`: the same by the names of the JDBC drivers
-//! - `startup`: the steps until the first statement; `login`: passwords; `tls`: keys; `server`: versions
+//! - `startup`: the steps until the first statement; `login`: passwords; `public_key`: their encryption
+//! - `tls`: keys; `server`: versions
 //! - `socket`: deadlines; `packets`: their buffer and limits
 //! - `error`: errors and their kinds; `quote`: names and values in SQL
 
@@ -24,6 +25,7 @@ mod login;
 mod options;
 mod packets;
 mod properties;
+mod public_key;
 mod quote;
 mod row;
 mod server;

@@ -6,9 +6,12 @@ use mysql_common::packets::{AuthPlugin, AuthSwitchRequest};
 
 use crate::error::Error;
 use crate::packets::END;
+use crate::public_key::can_encrypt;
 
 /// The first byte of a further challenge of the same plug-in.
 const MORE: u8 = 1;
+/// The challenge of `caching_sha2_password` if the server has not cached the password.
+const SEND_PASSWORD: &[u8] = &[4];
 
 pub struct Credentials<'a> {
     pub password: &'a str,
@@ -50,6 +53,7 @@ impl<'a> Login<'a> {
     }
 
     fn run(&mut self, challenge: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+        self.check_keys(challenge)?;
         let response = self.plugin.run(&self.credentials, challenge);
         let response = response.map_err(|cause| Error::Invalid(format!("the login has failed: {cause}")))?;
         // Both plug-ins with RSA ask for the key with a single byte.
@@ -63,6 +67,25 @@ impl<'a> Login<'a> {
         }
         let (Response::Next { packet } | Response::Last { packet }) = response;
         Ok(packet)
+    }
+
+    /// Without TLS, the plug-in may encrypt the password with the key in the challenge, or with that of the file.
+    fn check_keys(&self, challenge: &[u8]) -> Result<(), Error> {
+        let Credentials { password, is_encrypted, public_key, .. } = &self.credentials;
+        let uses_file = match self.plugin {
+            AuthProc::CachingSha2Password(_) => challenge == SEND_PASSWORD,
+            AuthProc::Sha256Password(_) => !password.is_empty(),
+            _ => false,
+        };
+        let mut keys = public_key.as_deref().filter(|_| uses_file).into_iter().chain([challenge]);
+        if *is_encrypted || keys.all(|pem| can_encrypt(pem, password)) {
+            return Ok(());
+        }
+        Err(Error::Invalid(
+            "the server's public key is malformed, or too short for the password; use TLS, or check the driver's \
+             property serverRSAPublicKeyFile"
+                .to_owned(),
+        ))
     }
 }
 
