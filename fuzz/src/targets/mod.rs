@@ -5,7 +5,8 @@
 //! - [`metadata`]: the metadata log, its snapshots and control records
 //! - [`groups`]: `__consumer_offsets`, with `consumer_groups` and `streams_groups`; [`transactions`]: `__transaction_state`
 //! - [`logs`]: directories of partitions; [`files`]: the small files of a log directory
-//! - [`remote`]: records and objects of tiered storage
+//! - [`remote`]: records and objects of tiered storage; [`backups`]: the objects of a backup
+//! - [`links`]: the stored state of links, and what they copy
 //! - [`properties`]: settings of all kinds; [`patterns`]: regular expressions of clients
 //! - [`words`]: what tools read of command lines and files, Java's texts, and networks of ACLs
 //! - [`http`]: the server, the client, and the responses of object stores
@@ -15,9 +16,11 @@
 //! - [`schemas`]: Avro and JSON Schema, with their records
 //! - [`registry`]: requests and records of the Schema Registry
 //! - [`connect`]: Kafka Connect with its converters and connectors; [`clients`]: the client and Streams
+//! - [`mysql`]: packets, the binary log and DDL of MySQL and MariaDB
 //! - [`telemetry`]: metrics that clients push
 //! - [`node`]: a whole node, and frames to it
 
+pub mod backups;
 pub mod certificates;
 pub mod clients;
 pub mod compression;
@@ -26,9 +29,11 @@ mod consumer_groups;
 pub mod files;
 pub mod groups;
 pub mod http;
+pub mod links;
 pub mod logs;
 pub mod messages;
 pub mod metadata;
+pub mod mysql;
 pub mod node;
 pub mod patterns;
 pub mod properties;
@@ -64,6 +69,8 @@ pub const ALL: &[Target] = &[
     files::TARGET,
     logs::TARGET,
     remote::TARGET,
+    backups::TARGET,
+    links::TARGET,
     properties::TARGET,
     patterns::TARGET,
     words::TARGET,
@@ -78,6 +85,7 @@ pub const ALL: &[Target] = &[
     connect::TARGET,
     connect::CONVERTERS_TARGET,
     connect::POSTGRES_TARGET,
+    mysql::TARGET,
     clients::TARGET,
     telemetry::TARGET,
     node::TARGET,

@@ -1,18 +1,12 @@
 //! Tiered storage: a record of `__remote_log_metadata`, and the objects of its segment.
 //!
-//! An input is the layout, an offset, a limit of bytes, the record, the manifest, the five indexes and the batches. The
-//! manifest is also read as each object of a backup.
+//! An input is the layout, an offset, a limit of bytes, the record, the manifest, the five indexes and the batches.
 
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_base::owned::Mutex;
-use klamm_base::{Mono, Uuid};
 use klamm_log::Retention;
 use klamm_records::Scratch;
-use klamm_records::crc::crc32c;
-use klamm_remote::backup::SavedTopic;
-use klamm_remote::backup::log::{Chunks, Head};
-use klamm_remote::backup::point::Point;
-use klamm_remote::backup::settings::SavedSettings;
 use klamm_remote::cache::Cache;
 use klamm_remote::expiry::Expiry;
 use klamm_remote::objects::IndexKind;
@@ -54,7 +48,6 @@ fn run(bytes: &[u8]) {
     let [record, manifest, indexes @ ..]: [Bytes; 7] = std::array::from_fn(|_| input.piece().to_vec().into());
     let objects = Objects { layout, manifest, indexes, log: input.rest().to_vec().into() };
     bounded(MEMORY_MAX, || {
-        read_backup(&objects.manifest);
         let _ = Manifest::parse(&objects.manifest);
         let described = described_segment(&objects.manifest).map(|(of, segment)| Event::Added(of, segment));
         for event in Event::decode(record).ok().flatten().into_iter().chain(described) {
@@ -65,50 +58,6 @@ fn run(bytes: &[u8]) {
             }
         }
     });
-}
-
-fn read_backup(object: &[u8]) {
-    // Mutations would hardly ever find the checksum.
-    let with_checksum = [object, &crc32c(object).to_be_bytes()[..]].concat();
-    if let Ok((head, tail)) = Head::decode(&with_checksum.into()) {
-        assert_eq!(Head::decode(&head.encode(&tail)), Ok((head, tail)));
-    }
-    if let Ok(point) = Point::decode(object) {
-        assert_eq!(Point::decode(&point.encode().into_object(point.time_ms)), Ok(point));
-    }
-    let _ = SavedSettings::decode(object, None);
-}
-
-/// A head without its checksum, a point and settings.
-fn backup_objects() -> [Bytes; 3] {
-    let topic = SavedTopic {
-        name: "t".to_owned(),
-        id: Uuid::ONE,
-        partitions: 1,
-        replication_factor: 1,
-        leader_epoch: 0,
-        is_tiered: true,
-        has_records: true,
-        settings: Default::default(),
-        retention: Retention::UNLIMITED,
-    };
-    let head = Head {
-        time_ms: 1,
-        topic,
-        chunks: Chunks::new(1, None, 1),
-        log_start: 0,
-        end: 2,
-        stable_end: 2,
-        epochs: Vec::new(),
-        last_crc: Some(1),
-        last_segment: Some((Uuid::ONE, 1)),
-        abandoned: vec![Uuid::ONE],
-        is_withheld: false,
-    };
-    let head = head.encode(b"tail");
-    let point = Point { watermarks: [(Uuid::ONE, vec![Some(1), None])].into(), ..Point::default() };
-    let settings = SavedSettings::default().encode(None, Uuid::ONE);
-    [head.slice(..head.len() - 4), point.encode().into_object(1), settings.into_object(1)]
 }
 
 fn layout(choice: u8) -> Layout {
@@ -213,12 +162,6 @@ fn seeds() -> Vec<Vec<u8>> {
             places.iter().for_each(|it| put_piece(&mut seed, &indexes[it.start as usize..it.end as usize]));
             seeds.push([seed, sample(&format!("{variant}/segment.log"))].concat());
         }
-    }
-    for object in backup_objects() {
-        let mut seed = vec![0; 4];
-        put_piece(&mut seed, &[]);
-        put_piece(&mut seed, &object);
-        seeds.push(seed);
     }
     seeds
 }

@@ -1,17 +1,20 @@
 //! Runs the seeds and the regressions without the engine.
 
-use super::{ALL, clients, connect, http, registry, words};
+use super::{ALL, backups, clients, connect, http, links, mysql, registry, words};
 use crate::Target;
 use crate::parts::Part;
 use crate::seeds::files;
 
-const PARTS: [&[Part]; 7] = [
+const PARTS: [&[Part]; 10] = [
+    backups::PARTS,
+    links::PARTS,
     words::PARTS,
     http::PARTS,
     registry::PARTS,
     connect::PARTS,
     connect::CONVERTERS_PARTS,
     connect::POSTGRES_PARTS,
+    mysql::PARTS,
     clients::PARTS,
 ];
 
