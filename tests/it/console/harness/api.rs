@@ -86,7 +86,7 @@ impl Api {
 
     pub fn document(&self) -> &'static Document {
         static DOCUMENT: OnceLock<Document> = OnceLock::new();
-        DOCUMENT.get_or_init(|| Document(self.raw("GET", "/api/v1/openapi.json", "").ok()))
+        DOCUMENT.get_or_init(|| Document::new(self.raw("GET", "/api/v1/openapi.json", "").ok()))
     }
 
     /// Any path, also outside the API.

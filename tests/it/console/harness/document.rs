@@ -1,9 +1,16 @@
 //! The OpenAPI document, against which every JSON response of the tests is checked.
 
-use klamm_schema::{Format, Schema};
-use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 
-pub struct Document(pub Value);
+use klamm_schema::{Format, Schema};
+use serde_json::{Map, Value, json};
+
+pub struct Document {
+    json: Value,
+    /// By the text of their schemas. Parsing one takes longer than most requests.
+    validators: Mutex<BTreeMap<String, Schema>>,
+}
 
 /// A method and a path of the document.
 pub struct Operation<'a> {
@@ -42,8 +49,12 @@ impl Operation<'_> {
 }
 
 impl Document {
+    pub fn new(json: Value) -> Document {
+        Document { json, validators: Mutex::default() }
+    }
+
     pub fn operations(&self) -> impl Iterator<Item = Operation<'_>> {
-        self.0["paths"].as_object().expect("paths").iter().flat_map(|(path, methods)| {
+        self.json["paths"].as_object().expect("paths").iter().flat_map(|(path, methods)| {
             let methods = methods.as_object().expect("methods").iter();
             methods.map(|(method, description)| Operation {
                 method: method.to_uppercase(),
@@ -70,10 +81,35 @@ impl Document {
 
     /// Panics if the schema is invalid or refers to one that the document lacks.
     pub fn validator(&self, schema: &Value) -> Schema {
+        if let Some(known) = self.validators.lock().unwrap().get(&schema.to_string()) {
+            return known.clone();
+        }
+        let mut used = Map::new();
+        self.add_components(schema, &mut used);
         let draft = "https://json-schema.org/draft/2020-12/schema";
-        let whole = json!({"$schema": draft, "allOf": [schema], "components": self.0["components"]});
-        Schema::parse(Format::Json, &whole.to_string(), &[])
-            .unwrap_or_else(|fault| panic!("{schema}: {fault}"))
+        let whole = json!({"$schema": draft, "allOf": [schema], "components": {"schemas": used}});
+        let validator = Schema::parse(Format::Json, &whole.to_string(), &[])
+            .unwrap_or_else(|fault| panic!("{schema}: {fault}"));
+        self.validators.lock().unwrap().insert(schema.to_string(), validator.clone());
+        validator
+    }
+
+    /// Adds the schemas to which a value refers, directly or through others.
+    fn add_components(&self, value: &Value, used: &mut Map<String, Value>) {
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.add_components(item, used)),
+            Value::Object(members) => members.values().for_each(|member| self.add_components(member, used)),
+            Value::String(text) => {
+                if let Some(name) = text.strip_prefix("#/components/schemas/")
+                    && !used.contains_key(name)
+                    && let Some(component) = self.json["components"]["schemas"].get(name)
+                {
+                    used.insert(name.to_owned(), component.clone());
+                    self.add_components(component, used);
+                }
+            }
+            _ => {}
+        }
     }
 }
 
