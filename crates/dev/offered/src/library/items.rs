@@ -56,7 +56,12 @@ pub fn members(workspace: &Workspace, exports: &Exports) -> Vec<Member> {
 fn derived(type_name: &Ident, attributes: &[Attribute]) -> Vec<String> {
     let lists: Vec<String> = text::attribute(attributes, "derive").collect();
     let names = lists.iter().flat_map(|list| list.trim_matches(['(', ')']).split(", "));
-    names.map(|name| format!(": impl {name} for {type_name}")).collect()
+    let traits = names.flat_map(|name| match name {
+        // The macro of thiserror implements both traits.
+        "Error" => vec!["Display", "Error"],
+        _ => vec![name],
+    });
+    traits.map(|name| format!(": impl {name} for {type_name}")).collect()
 }
 
 fn of_struct(item: &ItemStruct) -> Vec<String> {
