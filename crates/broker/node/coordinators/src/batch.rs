@@ -5,7 +5,7 @@ use klamm_coordinator::shard::{CoordinatorShard, Producer};
 use klamm_node_data::partitions::TransactionCheck;
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 
-use super::shard::ShardContext;
+use super::context::ShardContext;
 
 /// Maximum bytes of a record besides its key and value: attributes, deltas, lengths.
 const RECORD_OVERHEAD: usize = 40;

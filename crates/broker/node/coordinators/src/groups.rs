@@ -21,10 +21,11 @@ use klamm_records::{BatchOptions, Compression, CompressionType};
 use klamm_settings::Settings;
 
 use super::batch::MarkerBatch;
+use super::context::{RuntimeSettings, ShardContext};
 use super::group_metadata::PublishedTopics;
 use super::load::LoadProgress;
 use super::runtime::{CoordinatorRuntime, LoadTurn};
-use super::shard::{HostedShard, RuntimeSettings, ShardContext};
+use super::shard::HostedShard;
 use super::waiting::ResponseFuture;
 
 /// The topic whose partitions are coordinators of groups.

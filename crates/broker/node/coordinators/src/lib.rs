@@ -21,7 +21,7 @@
 //!
 //! * [`api`] – the requests of clients; [`persister`] – those of this broker to share coordinators
 //! * [`Coordinators`] – owns the runtimes
-//! * [`shard`] – one coordinator at its partition: appends, waits for commits, responds
+//! * [`shard`] – one coordinator at its partition: appends, waits for commits, responds; [`context`] – its settings
 //! * [`runtime`] – all shards of a topic: follows the leadership, loads logs, runs timers; [`shared`] – what they share
 //! * [`load`] – reads a log in slices; [`batch`] – builds batches for it
 //! * [`producer_ids`] – ids for new producers, from blocks of the controller
@@ -33,6 +33,7 @@
 
 pub mod api;
 mod batch;
+mod context;
 mod group_metadata;
 mod groups;
 mod load;
@@ -40,7 +41,6 @@ mod markers;
 mod memory;
 mod metrics;
 mod owner;
-pub mod persister;
 mod producer_ids;
 mod runtime;
 mod shard;
@@ -49,10 +49,12 @@ mod shared;
 mod transactions;
 mod waiting;
 
+pub use api::share::persister;
 pub use groups::{GROUP_METADATA_TOPIC, GroupCoordinators};
 pub use markers::{Marker, MarkerWriter};
-pub use metrics::{GroupOffset, GroupsMetrics, LoadTimes, RuntimeMetrics, TransactionsMetrics};
+pub use metrics::{GroupOffset, GroupsMetrics, TransactionsMetrics};
 pub use owner::Coordinators;
+pub use runtime::{LoadTimes, RuntimeMetrics};
 pub use share_state::{SHARE_STATE_TOPIC, ShareCoordinators, ShareStateContext};
 pub use transactions::{TRANSACTION_STATE_TOPIC, TransactionCoordinators};
 pub use waiting::ResponseFuture;

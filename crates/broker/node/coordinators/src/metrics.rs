@@ -7,33 +7,8 @@ pub use klamm_coordinator::group::shard::GroupOffset;
 use klamm_coordinator::txn::metrics::TransactionMetrics;
 
 use super::groups::GroupCoordinators;
+use super::runtime::RuntimeMetrics;
 use super::transactions::TransactionCoordinators;
-
-/// Partitions of an internal topic that this broker leads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RuntimeMetrics {
-    pub active: usize,
-    pub loading: usize,
-    /// Their logs cannot be read.
-    pub failed: usize,
-    pub loads: LoadTimes,
-}
-
-/// How long it took to load partitions, since the start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LoadTimes {
-    pub count: u64,
-    pub total_ms: i64,
-    pub max_ms: i64,
-}
-
-impl LoadTimes {
-    pub(super) fn add(&mut self, ms: i64) {
-        self.count += 1;
-        self.total_ms += ms;
-        self.max_ms = self.max_ms.max(ms);
-    }
-}
 
 /// All coordinators of groups.
 #[derive(Clone, Debug, Default)]

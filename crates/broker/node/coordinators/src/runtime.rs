@@ -14,10 +14,36 @@ use klamm_node_host::image::ImageCell;
 use klamm_node_host::waiting::gather::Wakes;
 use klamm_records::Scratch;
 
+use super::context::ShardContext;
 use super::load::{LoadEnd, LoadProgress, Loading};
-use super::metrics::{LoadTimes, RuntimeMetrics};
-use super::shard::{HostedShard, ShardContext};
+use super::shard::HostedShard;
 use super::shared::Shared;
+
+/// Partitions of an internal topic that this broker leads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RuntimeMetrics {
+    pub active: usize,
+    pub loading: usize,
+    /// Their logs cannot be read.
+    pub failed: usize,
+    pub loads: LoadTimes,
+}
+
+/// How long it took to load partitions, since the start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LoadTimes {
+    pub count: u64,
+    pub total_ms: i64,
+    pub max_ms: i64,
+}
+
+impl LoadTimes {
+    fn add(&mut self, ms: i64) {
+        self.count += 1;
+        self.total_ms += ms;
+        self.max_ms = self.max_ms.max(ms);
+    }
+}
 
 /// The shards of a topic, each at a partition that this broker leads.
 pub struct CoordinatorRuntime<S: CoordinatorShard> {

@@ -21,36 +21,13 @@ use klamm_coordinator::shard::{
 };
 use klamm_node_data::partitions::{Partition, TransactionCheck};
 use klamm_node_host::waiting::gather::Wakes;
-use klamm_records::{BatchOptions, CompressionType, Scratch};
+use klamm_records::{CompressionType, Scratch};
 
 use super::batch::{self, MarkerBatch};
+use super::context::ShardContext;
 use super::load::Loading;
 use super::shared::Shared;
 use super::waiting::{ResponseFuture, WaitingRequest};
-
-/// Context of a call into a shard.
-pub struct ShardContext<S: CoordinatorShard> {
-    pub settings: S::Settings,
-    pub runtime: RuntimeSettings,
-    /// What the partition checks of the transaction to which the records of a request belong.
-    pub transaction: TransactionCheck,
-    pub now: Now,
-}
-
-/// How one kind of coordinator uses its log and memory.
-#[derive(Clone, Copy, Debug)]
-pub struct RuntimeSettings {
-    /// Codec and header fields of the batches.
-    pub batch: BatchOptions,
-    /// Maximum bytes of a batch that compaction can rewrite.
-    pub rewritten_batch_max: usize,
-    /// How long a response waits for the commit of its records.
-    pub commit_timeout_ms: i32,
-    /// Bytes that one read of the log returns while it is loaded.
-    pub load_buffer_bytes: u32,
-    /// Maximum memory of all shards.
-    pub memory_max: Memory,
-}
 
 /// A shard with its partition, for one leadership of this broker.
 pub struct HostedShard<S: CoordinatorShard> {

@@ -16,9 +16,8 @@ use klamm_node_host::waiting::gather::{Gather, Wakes};
 use klamm_records::{BatchOptions, Compression, CompressionType};
 use klamm_settings::Settings;
 
-use super::metrics::RuntimeMetrics;
-use super::runtime::{CoordinatorRuntime, LoadTurn};
-use super::shard::{RuntimeSettings, ShardContext};
+use super::context::{RuntimeSettings, ShardContext};
+use super::runtime::{CoordinatorRuntime, LoadTurn, RuntimeMetrics};
 use super::waiting::ResponseFuture;
 
 /// The topic whose partitions are share coordinators.

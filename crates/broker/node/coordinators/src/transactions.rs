@@ -20,9 +20,10 @@ use klamm_node_host::waiting::gather::Wakes;
 use klamm_records::BatchOptions;
 use klamm_settings::Settings;
 
+use super::context::{RuntimeSettings, ShardContext};
 use super::markers::{Marker, MarkerWriter, WrittenMarker};
 use super::runtime::{CoordinatorRuntime, LoadTurn};
-use super::shard::{HostedShard, RuntimeSettings, ShardContext};
+use super::shard::HostedShard;
 use super::waiting::ResponseFuture;
 
 /// The topic whose partitions are coordinators of transactions.

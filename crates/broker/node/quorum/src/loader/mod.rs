@@ -5,10 +5,6 @@
 //! RaftClient ─► appended, truncated, snapshot ─► latest image ─► the controller decides on it
 //!            └► high watermark ─► committed steps of the image ─► published one after the other
 //! ```
-//!
-//! [`load`] reads snapshot and log at the start.
-
-pub mod load;
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -17,8 +13,8 @@ use klamm_base::owned::Mutex;
 use klamm_metadata::{ImageHistory, Published};
 use klamm_node_host::fault::LoadFault;
 
-use crate::raft_client::RaftClient;
 use crate::raft_client::log_change::LogChange;
+use crate::raft_client::{RaftClient, load};
 
 /// Turns the metadata log into images.
 pub struct MetadataLoader {

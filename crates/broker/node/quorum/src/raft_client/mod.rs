@@ -7,6 +7,7 @@
 //! both      each change of the log ─► a queue that the metadata loader applies in order
 //! ```
 //!
+//! * [`load`] – reads snapshot and log at the start
 //! * [`log_change`] – what the loader receives; [`metadata_log`] – the log and its directory
 //! * [`copying`] – the leader's responses to replicas of the log; [`replica`] – a replica's copy of the log
 //! * [`committed`] – protects committed records from a leader that lacks them
@@ -17,6 +18,7 @@
 pub(crate) mod committed;
 pub mod copying;
 pub(crate) mod elections;
+pub mod load;
 pub(crate) mod log_change;
 pub mod membership;
 pub mod metadata_log;

@@ -12,11 +12,11 @@ use klamm_metadata::{MetadataImage, snapshot};
 use klamm_node_host::fault::LoadFault;
 use klamm_raft::{Event, OffsetAndEpoch, RaftLog};
 
+use super::load::read_images;
 use super::log_change::{Batch, LogChange};
 use super::metadata_log::Offline;
 use super::snapshots::{Known, provenance_of};
 use super::{RaftClient, State};
-use crate::loader::load::read_images;
 
 /// State of this replica, which its requests to the leader contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -22,7 +22,7 @@ use klamm_settings::Settings;
 pub use copies::MetadataCopy;
 pub use fault::RecoveryFault;
 
-use super::loader::load::local_voter;
+use super::raft_client::load::local_voter;
 
 /// The locked directory with the metadata log of a node that does not run.
 pub struct StoppedNode<'a> {

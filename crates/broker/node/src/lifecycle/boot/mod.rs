@@ -23,7 +23,7 @@ use klamm_log::{DirKind, LogFault};
 use klamm_node_data::partitions::Directory;
 use klamm_node_host::fault::{LoadFault, StartFault};
 use klamm_node_host::random::SharedRng;
-use klamm_node_quorum::loader::load::{self, Load};
+use klamm_node_quorum::raft_client::load::{self, Load};
 use klamm_node_quorum::raft_client::metadata_log::metadata_partition;
 use klamm_settings::Settings;
 

@@ -10,7 +10,8 @@ use klamm_coordinator::group::share::partitions::{NO_START, STEP_IS_EARLY, State
 use klamm_coordinator::share::shard::contract::{StateRefusal, StateRequest, StateResponse};
 use klamm_node_host::events::ShareEvent;
 
-use crate::{Coordinators, persister};
+use super::persister;
+use crate::Coordinators;
 
 /// The outcome for each partition.
 pub type Outcomes = BTreeMap<TopicIdPartition, StateResponse>;

@@ -3,13 +3,14 @@
 //! | Owner | APIs |
 //! |---|---|
 //! | coordinator of the group | ShareGroupHeartbeat, ShareGroupDescribe; Alter- and DeleteShareGroupOffsets |
-//! | share coordinator | the five APIs in [`state`], which brokers use through `persister` |
+//! | share coordinator | the five APIs in [`state`], which brokers use through [`persister`] |
 //!
 //! The crate `queues` has the APIs that need the leaders of partitions.
 
 pub mod alter_share_group_offsets;
 pub mod delete_share_group_offsets;
 pub(super) mod group_state;
+pub mod persister;
 pub mod share_group_describe;
 pub mod share_group_heartbeat;
 pub mod state;

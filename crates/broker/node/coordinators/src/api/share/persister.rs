@@ -16,7 +16,7 @@ use klamm_wire::{
     ReadShareGroupStateSummaryRequest, WriteShareGroupStateRequest,
 };
 
-use crate::api::share::state::{Requests, Responses, StateApi};
+use super::state::{Requests, Responses, StateApi};
 use crate::{Coordinators, SHARE_STATE_TOPIC};
 
 /// No attempt begins after this time, so that clients get a response before their own timeout of 30 s.

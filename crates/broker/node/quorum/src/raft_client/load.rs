@@ -23,12 +23,12 @@ use klamm_raft::{
 };
 use klamm_settings::Settings;
 
-use crate::raft_client::committed::CommittedEnd;
-use crate::raft_client::copying::position_of;
-use crate::raft_client::log_change::Batch;
-use crate::raft_client::metadata_log::{METADATA_TOPIC, MetadataLog, metadata_partition};
-use crate::raft_client::snapshots::{Known, Snapshots, provenance_of};
-use crate::raft_client::{RaftClient, quorum_state_file};
+use super::committed::CommittedEnd;
+use super::copying::position_of;
+use super::log_change::Batch;
+use super::metadata_log::{METADATA_TOPIC, MetadataLog, metadata_partition};
+use super::snapshots::{Known, Snapshots, provenance_of};
+use super::{RaftClient, quorum_state_file};
 
 /// Maximum bytes in one read of the log.
 const READ_BYTES: u32 = 1 << 20;
