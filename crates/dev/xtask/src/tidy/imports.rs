@@ -52,7 +52,8 @@ fn check_folders(crates: &[Crate]) -> Findings {
         if rank(own).is_none() {
             findings.push(format!("{}: crates/{own} is not in the list of folders", entry.name));
         }
-        for (name, folder) in entry.may_import.iter().filter_map(|name| Some((name, folder_of(name)?))) {
+        for (name, folder) in entry.may_import().into_iter().filter_map(|name| Some((name, folder_of(name)?)))
+        {
             if rank(folder) > rank(own) {
                 findings.push(format!(
                     "{}: crates/{own} must not import {name} from crates/{folder}",
@@ -73,12 +74,12 @@ fn check_folders(crates: &[Crate]) -> Findings {
 /// The crates that a crate may import, directly or through others.
 fn reachable(name: &str) -> Vec<&'static str> {
     let imports =
-        |name: &str| CRATES.iter().find(|known| known.name == name).expect("a known crate").may_import;
-    let mut reached = imports(name).to_vec();
+        |name: &str| CRATES.iter().find(|known| known.name == name).expect("a known crate").may_import();
+    let mut reached = imports(name);
     let mut at = 0;
     while at < reached.len() {
         for next in imports(reached[at]) {
-            if !reached.contains(next) {
+            if !reached.contains(&next) {
                 reached.push(next);
             }
         }
@@ -105,6 +106,7 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency]) -> Findings {
                         "wire",
                         "client",
                         "client-core",
+                        "config",
                         "records",
                         "http",
                         "schema",
@@ -117,12 +119,17 @@ fn check_imports(entry: &Entry, dependencies: &[Dependency]) -> Findings {
             Some(imported)
                 if ["sim", "testing", "offered", "debezium-judge"].contains(&imported.name)
                     && dependency.table == Table::Dev => {}
+            // The tests of a whole node use the state machines below its parts.
+            Some(imported)
+                if entry.name == "node"
+                    && ["coordinator", "link", "remote"].contains(&imported.name)
+                    && dependency.table == Table::Dev => {}
             // Real servers judge the parser of DDL.
             Some(imported)
                 if entry.name == "connect-mysql-ddl"
                     && imported.name == "connect-mysql"
                     && dependency.table == Table::Dev => {}
-            Some(imported) if !entry.may_import.contains(&imported.name) => {
+            Some(imported) if !entry.may_import().contains(&imported.name) => {
                 findings.push(format!("{}: must not import {}", entry.name, imported.name));
             }
             Some(_) => {}
