@@ -1,12 +1,14 @@
 //! Certificates, which the other side of a TLS handshake sends before it is authenticated, and stores.
 
+mod revocation_lists;
+mod stores;
+
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use klamm_transport::tls::PrincipalRules;
 use rustls::pki_types::{CertificateDer, UnixTime};
 
-use super::{revocation_lists, stores};
 use crate::Target;
 use crate::allocation::bounded;
 use crate::foreign::stores::parse_pem;
@@ -24,7 +26,7 @@ pub const TARGET: Target = Target {
 
 /// A root, an intermediate authority, and two certificates of that for `ann`: of version 3 and of version 1.
 static KNOWN: LazyLock<Vec<CertificateDer<'static>>> =
-    LazyLock::new(|| parse_pem(include_bytes!("../seeds/data/certificates.pem")).expect("PEM").trusted);
+    LazyLock::new(|| parse_pem(include_bytes!("../../seeds/data/certificates.pem")).expect("PEM").trusted);
 static TRUST: LazyLock<Trust> = LazyLock::new(|| Trust::new(KNOWN[..1].to_vec()));
 /// A time at which they are valid.
 const NOW: Duration = Duration::from_secs(1_800_000_000);

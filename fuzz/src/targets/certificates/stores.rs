@@ -9,9 +9,9 @@ use crate::foreign::x509::trust::Trust;
 /// One key with its chain, from `openssl pkcs12 -export -iter 1 -passout pass:`. The second has `-legacy`, the third
 /// `-keypbe NONE -certpbe NONE`.
 const PKCS12: [&[u8]; 3] = [
-    include_bytes!("../seeds/data/aes.p12"),
-    include_bytes!("../seeds/data/legacy.p12"),
-    include_bytes!("../seeds/data/plain.p12"),
+    include_bytes!("../../seeds/data/aes.p12"),
+    include_bytes!("../../seeds/data/legacy.p12"),
+    include_bytes!("../../seeds/data/plain.p12"),
 ];
 
 /// Each key has its own copy of the certificates.

@@ -1,7 +1,9 @@
 //! `__consumer_offsets`: records as any client with write access could produce them, replayed as at a start; then
 //! time passes, and all requests are sent.
 
-use super::{consumer_groups, streams_groups};
+mod consumer_groups;
+mod streams_groups;
+
 use crate::Target;
 use crate::allocation::bounded;
 use crate::input::{Input, put_piece};
