@@ -20,6 +20,7 @@ mod refusal;
 mod restore;
 mod slow;
 mod transaction;
+mod waiting;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -43,6 +44,7 @@ use klamm_wire::{ApiKey, ProduceRequest, ProduceResponse};
 
 use self::slow::{Slow, SlowBatchValidator, unpinned};
 use self::transaction::{Confirmed, Transaction};
+use self::waiting::{Part, Registrations};
 use crate::ReplicaManager;
 use crate::partitions::leader::refused::Named;
 use crate::partitions::leader::schema_ids::KnownSchemas;
@@ -73,14 +75,6 @@ pub enum Produced {
     NoReply,
     /// acks=0, and a partition failed with this error.
     Failed(ErrorCode),
-}
-
-/// One partition of the request with its appended batch.
-struct Part {
-    topic: usize,
-    partition: usize,
-    target: Arc<Partition>,
-    landed: AppendResult,
 }
 
 async fn answer(replicas: &ReplicaManager, mut call: Call<'_>) -> Result<RequestOutcome, Undecoded> {
@@ -422,12 +416,12 @@ impl<'a> Appending<'a> {
 
     /// Returns the appends that have not ended in time, with their errors.
     async fn wait_for_parts(&self, acks: Acks, deadline: Option<Mono>) -> Vec<(u32, ErrorCode)> {
-        let places = Places { acks, gather: &self.gather, parts: &self.parts };
+        let registrations = Registrations { acks, gather: &self.gather, parts: &self.parts };
         let deadline = deadline.filter(|_| self.parts.iter().any(|part| part.target.has_followers()));
         let deadline = deadline.map(|at| self.replicas.common.host.timers.arm(at, self.gather.clone()));
         self.gather.wait().await;
         drop(deadline);
-        places.take_back()
+        registrations.take_back()
     }
 
     /// Answers partitions that exist here with `error`, and all others with their own error.
@@ -490,35 +484,6 @@ impl<'a> Appending<'a> {
 
     fn response_mut(&mut self, topic: usize, partition: usize) -> &mut PartitionProduceResponse {
         &mut self.response.responses[topic].partition_responses[partition]
-    }
-}
-
-/// Registrations of a waiting request in its partitions. They are removed on drop.
-struct Places<'a> {
-    acks: Acks,
-    gather: &'a Arc<Gather>,
-    parts: &'a [Part],
-}
-
-impl Places<'_> {
-    /// Removes the registrations that still wait; returns the errors of their appends.
-    fn take_back(&self) -> Vec<(u32, ErrorCode)> {
-        if self.gather.is_complete() {
-            return Vec::new();
-        }
-        let waiting = self.parts.iter().enumerate().filter(|(_, part)| part.landed.outcome.is_none());
-        let given_up = waiting.filter_map(|(at, part)| {
-            let sleeper = WaitingRequest { gather: self.gather.clone(), part: at as u32 };
-            let error = part.target.give_up_append(self.acks, &part.landed, &sleeper);
-            (!error.is_none()).then_some((at as u32, error))
-        });
-        given_up.collect()
-    }
-}
-
-impl Drop for Places<'_> {
-    fn drop(&mut self) {
-        self.take_back();
     }
 }
 
