@@ -16,6 +16,7 @@ reads everything, and the history is checked.
 """
 import argparse
 import collections
+import faulthandler
 import pathlib
 import shutil
 import signal
@@ -51,6 +52,7 @@ def end(threads: list[Client], cluster: Cluster) -> None:
         thread.join(max(0.0, deadline - time.monotonic()))
         if thread.is_alive():
             cluster.dump_threads()
+            faulthandler.dump_traceback()
             raise AssertionError(f"{thread.name} does not end")
         if thread.failure:
             raise thread.failure

@@ -258,7 +258,11 @@ class Reader(Client):
             self.next.update(polls.next)
             if self.chance.random() < 0.3:
                 self.ask_end(consumer, self.chance.choice(ALL))
-        consumer.close()
+        # librdkafka may never finish closing after a failed request for offsets (its issue 3470). Without a group, no broker
+        # waits for that.
+        closing = threading.Thread(target=consumer.close, daemon=True)
+        closing.start()
+        closing.join(10)
 
     def ask_end(self, consumer: Consumer, part: TopicPartition) -> int:
         """Returns the high watermark, or -1."""
