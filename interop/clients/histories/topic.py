@@ -20,7 +20,7 @@ from wait import wait_for
 END = b"end"
 GZIP = 1
 DAY_MS = 86_400_000
-# The coordinator does not know a new topic yet, is loading, has moved, or is ending the last transaction.
+# The coordinator does not know a new topic yet, is loading, unavailable or another one, or still ends the last transaction.
 COORDINATOR_NOT_READY = (3, 14, 15, 16, 51)
 # Maximum number of bytes that a batch needs besides the value of its only record.
 OVERHEAD = 90
