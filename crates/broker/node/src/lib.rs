@@ -9,6 +9,9 @@
 //! wakes it. No lock is held across an await, and two owners' locks are taken only in the order that the README of
 //! `crates/broker` names.
 //!
+//! The first build does not optimise this crate. The functions that run for each request are `#[inline]`, so that they are
+//! compiled in the server, which it does optimise (ADR 0012).
+//!
 //! Not here: tokio, sockets, threads, clocks, randomness (all of it comes as arguments), file access (crate `log`),
 //! formats of messages (crate `wire`).
 //!

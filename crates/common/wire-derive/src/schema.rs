@@ -79,6 +79,7 @@ pub fn message_impl(name: &Ident, attributes: &MessageAttributes, is_throttled: 
     };
     let throttle_time_ms = is_throttled.then(|| {
         quote! {
+            #[inline]
             fn throttle_time_ms(&mut self) -> Option<&mut i32> {
                 Some(&mut self.throttle_time_ms)
             }

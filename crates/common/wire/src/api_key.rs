@@ -151,6 +151,7 @@ const RESERVED: std::ops::RangeInclusive<i16> = 4..=7;
 
 impl ApiKey {
     /// The API of a number; reserved and unknown numbers have none.
+    #[inline]
     pub fn from_key(key: i16) -> Option<ApiKey> {
         let gap = if key > *RESERVED.end() { RESERVED.count() } else { 0 };
         let api = Self::ALL.get(usize::try_from(key).ok()?.checked_sub(gap)?)?;
@@ -158,10 +159,12 @@ impl ApiKey {
     }
 
     /// The number on the wire.
+    #[inline]
     pub const fn key(self) -> i16 {
         self as i16
     }
 
+    #[inline]
     fn api(self) -> &'static Api {
         let gap = if self.key() > *RESERVED.end() { RESERVED.count() } else { 0 };
         &APIS[self.key() as usize - gap]
@@ -176,6 +179,7 @@ impl ApiKey {
     }
 
     /// All versions, an unstable last one included.
+    #[inline]
     pub fn versions(self) -> Versions {
         self.api().request.versions
     }
@@ -217,12 +221,14 @@ impl ApiKey {
 
     /// The version of the header before a request of this version. Unknown versions have
     /// one too: an ApiVersions request of the future is read up to its header.
+    #[inline]
     pub fn request_header_version(self, version: i16) -> i16 {
         if self.api().request.flexible.contains(version) { 2 } else { 1 }
     }
 
     /// The version of the header before a response of this version; always 0 for ApiVersions, so that
     /// clients can read its refusal.
+    #[inline]
     pub fn response_header_version(self, version: i16) -> i16 {
         let flexible = self.api().response.flexible.contains(version);
         i16::from(flexible && self != ApiKey::ApiVersions)

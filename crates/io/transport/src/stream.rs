@@ -65,6 +65,7 @@ impl Stream {
         }
     }
 
+    #[inline]
     pub(crate) fn tcp(&self) -> &TcpStream {
         match &self.0 {
             Kind::Plain(tcp) => tcp,
@@ -79,6 +80,7 @@ impl Stream {
         }
     }
 
+    #[inline]
     fn session(&self) -> Option<&Mutex<Session>> {
         match &self.0 {
             Kind::Plain(_) => None,
@@ -86,6 +88,7 @@ impl Stream {
         }
     }
 
+    #[inline]
     pub fn is_encrypted(&self) -> bool {
         self.session().is_some()
     }
@@ -153,6 +156,7 @@ impl Stream {
     }
 
     /// Waits until [`Stream::try_send`] and [`Stream::try_send_file`] are likely to send something.
+    #[inline]
     pub fn poll_write_ready(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.tcp().poll_write_ready(cx)
     }
@@ -162,6 +166,7 @@ impl Stream {
     ///
     /// # Errors
     /// After `WouldBlock`, the next call must begin with the same bytes: a part of them may be encrypted already.
+    #[inline]
     pub fn try_send(&mut self, slices: &[IoSlice<'_>], has_more: bool) -> io::Result<usize> {
         if let Some(session) = self.session() {
             return session.lock().try_send(self.tcp(), slices);
@@ -170,6 +175,7 @@ impl Stream {
     }
 
     /// Whether the system can send files on this connection.
+    #[inline]
     pub fn sends_files(&self) -> bool {
         klamm_system::COPIES_IN_KERNEL && !self.is_encrypted()
     }
@@ -189,6 +195,7 @@ impl Stream {
     }
 
     /// Both directions, for a task that uses them at the same time.
+    #[inline]
     pub fn split(&mut self) -> (ReadHalf<'_>, WriteHalf<'_>) {
         let ((read, write), session) = match &mut self.0 {
             Kind::Plain(tcp) => (tcp.split(), None),
@@ -209,6 +216,7 @@ fn set_buffer_sizes(socket: &SockRef<'_>, sizes: BufferSizes) -> io::Result<()> 
 }
 
 impl AsyncRead for Stream {
+    #[inline]
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -219,6 +227,7 @@ impl AsyncRead for Stream {
 }
 
 impl AsyncWrite for Stream {
+    #[inline]
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.split().1).poll_write(cx, bytes)
     }

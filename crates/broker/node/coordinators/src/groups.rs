@@ -237,6 +237,7 @@ impl GroupCoordinators {
     }
 
     /// The next point of time at which [`GroupCoordinators::advance`] has something to do. One atomic read.
+    #[inline]
     pub fn next_due(&self) -> Mono {
         self.runtime.next_due()
     }
@@ -247,6 +248,7 @@ impl GroupCoordinators {
     }
 
     /// True while [`GroupCoordinators::turn`] has something to do.
+    #[inline]
     pub fn has_work(&self) -> bool {
         self.runtime.has_work()
             || self.has_sweep_work.load(Ordering::Acquire)

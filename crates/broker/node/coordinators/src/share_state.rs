@@ -86,6 +86,7 @@ impl ShareCoordinators {
         }
     }
 
+    #[inline]
     pub fn next_due(&self) -> Mono {
         self.runtime.next_due()
     }
@@ -100,6 +101,7 @@ impl ShareCoordinators {
     }
 
     /// True while [`ShareCoordinators::turn`] has something to do.
+    #[inline]
     pub fn has_work(&self) -> bool {
         self.runtime.has_work()
     }

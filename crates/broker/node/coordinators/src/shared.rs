@@ -35,6 +35,7 @@ impl Shared {
         self.with_tasks_len.store(with_tasks.len(), Ordering::SeqCst);
     }
 
+    #[inline]
     pub fn shards_with_tasks(&self) -> usize {
         self.with_tasks_len.load(Ordering::SeqCst)
     }

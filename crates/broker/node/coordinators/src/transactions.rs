@@ -114,6 +114,7 @@ impl TransactionCoordinators {
         self.runtime.progressed(partition, &context(settings, image, now), wakes);
     }
 
+    #[inline]
     pub fn next_due(&self) -> Mono {
         self.runtime.next_due()
     }
@@ -124,6 +125,7 @@ impl TransactionCoordinators {
     }
 
     /// True while [`TransactionCoordinators::load_turn`] has something to do.
+    #[inline]
     pub fn has_load(&self) -> bool {
         self.runtime.has_load()
     }
@@ -140,6 +142,7 @@ impl TransactionCoordinators {
     }
 
     /// The number of calls to [`TransactionCoordinators::write_markers`] that have something to do.
+    #[inline]
     pub fn shards_with_tasks(&self) -> usize {
         self.runtime.shards_with_tasks()
     }

@@ -25,6 +25,7 @@ const PAUSE_MS: i64 = 100;
 const PRINCIPAL_VERSION: i16 = 0;
 
 /// Whether a broker on another node than the active controller forwards the frame of a request unchanged.
+#[inline]
 pub fn is_forwarded(metadata: &MetadataManager, owner: Owner, context: &RequestContext) -> bool {
     owner == Owner::Controller
         && context.connection.role == ListenerRole::Broker

@@ -29,6 +29,7 @@ const SHORT_BYTES_MAX: usize = 32 * 1024;
 
 /// The class of a request, from its connection, its API and the beginning of its frame. Also records whether the
 /// connection belongs to a follower.
+#[inline]
 pub fn classify(common: &Common, connection: &Connection, frame: &Bytes) -> RequestClass {
     // These frames are small, and may be tokens without a header.
     if connection.must_authenticate() || connection.is_exchanging_tokens() {
@@ -48,6 +49,7 @@ pub fn classify(common: &Common, connection: &Connection, frame: &Bytes) -> Requ
     class(api.cost, connection, frame, version)
 }
 
+#[inline]
 fn class(cost: Cost, connection: &Connection, frame: &Bytes, version: i16) -> RequestClass {
     let is_large = frame.len() > SHORT_BYTES_MAX;
     let is_long = match cost {

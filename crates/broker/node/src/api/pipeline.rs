@@ -85,6 +85,7 @@ enum Refused {
 }
 
 /// Reads the header and finds the API's row.
+#[inline]
 fn open(
     connection: Arc<Connection>,
     frame: Bytes,
@@ -128,6 +129,7 @@ fn may_precede_authentication(key: ApiKey) -> bool {
 
 /// Maximum memory of a decoded request without its frame, for the cost of its API. Requests that are mostly
 /// records are decoded on a network thread, where nothing may take long. The limit is enough for about 20,000 partitions.
+#[inline]
 fn memory_justified(cost: Cost, frame_bytes: usize) -> usize {
     const LEAST: usize = 64 * 1024;
     const MOST: usize = 1 << 20;

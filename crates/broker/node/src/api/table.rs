@@ -127,6 +127,7 @@ pub static TABLE: &[&AnyApi] = &[
 ];
 
 /// The row of an API on a listener.
+#[inline]
 pub fn find(key: ApiKey, role: ListenerRole) -> Option<&'static AnyApi> {
     TABLE.iter().copied().find(|api| api.key == key && api.listeners.serve(role))
 }

@@ -74,6 +74,7 @@ impl SharedHousekeeping {
         }
     }
 
+    #[inline]
     pub fn has_job(&self, worker: Worker) -> bool {
         self.has_job[worker as usize].load(Ordering::Acquire)
     }
@@ -178,6 +179,7 @@ impl Housekeeping {
         self.disposal_is_due |= deletion_queue <= now;
     }
 
+    #[inline]
     pub fn has_job(&self, worker: Worker) -> bool {
         let is_removal_due = self.disposal_is_due && Job::RemoveDeleted.worker() == worker;
         is_removal_due || self.chores.iter().any(|chore| chore.is_due && chore.job.worker() == worker)

@@ -208,6 +208,7 @@ fn retain(
 }
 
 /// True while DeleteRecords requests wait for log starts to move.
+#[inline]
 pub fn has_claimed_starts(broker: &Broker) -> bool {
     broker
         .replicas

@@ -27,6 +27,7 @@ impl Background {
     pub const ALL: [Background; 2] = [Background::Cluster, Background::Storage];
 
     /// True while work of this kind waits.
+    #[inline]
     pub fn has_work(self, node: &Node) -> bool {
         match self {
             Background::Cluster => has_cluster_work(node),
@@ -43,6 +44,7 @@ impl Background {
     }
 }
 
+#[inline]
 fn has_cluster_work(node: &Node) -> bool {
     let broker = &node.broker;
     node.has_start_work()
@@ -59,6 +61,7 @@ fn has_cluster_work(node: &Node) -> bool {
         || node.housekeeping.has_job(Worker::Background)
 }
 
+#[inline]
 fn has_storage_work(node: &Node) -> bool {
     node.directories.iter().any(|directory| is_checkpoint_due(directory))
         || node.broker.replicas.moves.has_work()
@@ -154,6 +157,7 @@ fn balance_turn(node: &Node, now: Now) -> bool {
     is_due || has_run
 }
 
+#[inline]
 fn is_checkpoint_due(directory: &Directory) -> bool {
     directory.log_dir.wal().is_checkpoint_due() && !directory.is_offline()
 }

@@ -23,6 +23,7 @@ use crate::lifecycle::registration::Phase;
 impl Node {
     /// The requests that the host has to send. The host passes each response, or the reason why there is none, to
     /// [`Node::deliver`] with the request's recipient.
+    #[inline]
     pub fn peers(&self) -> &Peers {
         &self.broker.common.host.peers
     }
@@ -79,6 +80,7 @@ impl Node {
     }
 
     /// Whether the background thread has a step of the start to do.
+    #[inline]
     pub(super) fn has_start_work(&self) -> bool {
         self.has_start_work.load(Ordering::Acquire)
     }

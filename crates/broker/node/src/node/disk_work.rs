@@ -16,18 +16,21 @@ use crate::lifecycle::jobs;
 
 impl Node {
     /// Number of log directories; they are named 0, 1, ... below.
+    #[inline]
     pub fn directories(&self) -> usize {
         self.directories.len()
     }
 
     /// Whether appended data of a directory waits to be written. The caller may then call [`Node::write_turn`] at once,
     /// on its own thread. Cheap.
+    #[inline]
     pub fn write_work(&self, dir: usize, writes: Writes) -> bool {
         self.directories[dir].writer.has_work(writes)
     }
 
     /// Whether written data of a directory waits for a sync: for [`Node::sync_turn`], on a thread that may wait for the
     /// disk. Check after each write turn. Cheap.
+    #[inline]
     pub fn sync_work(&self, dir: usize) -> bool {
         Parallel::Syncs(dir).ready(self) > 0
     }
@@ -35,6 +38,7 @@ impl Node {
     /// Writes some of the appended data, advances log ends, and wakes requests that wait for them. Returns false at
     /// once when all waiting data belongs to logs that other threads are writing. These threads then write it: after a
     /// turn, a thread must check [`Node::write_work`] again, and continue or wake another thread.
+    #[inline]
     pub fn write_turn(&self, dir: usize, writes: Writes, now: Now) -> bool {
         let Some(done) = self.directories[dir].write_turn(writes, now.mono) else { return false };
         self.all_progressed(done, now);
@@ -95,12 +99,14 @@ impl Node {
 
     /// Parts of requests that would block a network thread for too long. They need threads of their own, since they may read
     /// from the disk.
+    #[inline]
     pub fn slow_work(&self) -> &SlowWorkQueue {
         &self.broker.common.host.slow_work
     }
 
     /// The reads that fetches leave to other threads, because they wait for the disk of this directory. Several threads may
     /// take them.
+    #[inline]
     pub fn reads(&self, dir: usize) -> &SlowWorkQueue {
         &self.directories[dir].reads
     }

@@ -141,6 +141,7 @@ impl Node {
     /// be polled once before the call for the next request.
     ///
     /// After polling, check [`Node::write_work`] and [`Node::sync_work`].
+    #[inline]
     pub fn handle(
         self: &Arc<Self>,
         connection: &Arc<Connection>,
@@ -152,6 +153,7 @@ impl Node {
     }
 
     /// Which thread should answer a request. Call it before [`Node::handle`], once for each frame of a connection.
+    #[inline]
     pub fn classify(&self, connection: &Connection, frame: &Bytes) -> RequestClass {
         classify(&self.broker.common, connection, frame)
     }
@@ -163,6 +165,7 @@ impl Node {
     }
 
     /// Set when the node cannot continue: the process must end, without [`Node::stop`]. Check after each turn.
+    #[inline]
     pub fn fault(&self) -> Option<NodeFault> {
         self.fault.get().cloned()
     }
@@ -203,6 +206,7 @@ impl Node {
     }
 
     /// Log lines about disks and metadata since the last call. One atomic read when there are none.
+    #[inline]
     pub fn take_log_events(&self) -> Vec<LogEvent> {
         self.broker.common.host.events.take()
     }

@@ -22,6 +22,7 @@ use super::{Node, inspection};
 use crate::lifecycle::replicas::{DirectoryFault, PendingActions};
 
 impl Node {
+    #[inline]
     pub(super) fn all_progressed(&self, mut done: Vec<Done<LogOwner>>, now: Now) {
         // Partitions first, because publishing an image with thousands of new topics would delay producers.
         let metadata: Vec<_> = done.extract_if(.., |done| matches!(done.owner, LogOwner::Metadata)).collect();
@@ -41,6 +42,7 @@ impl Node {
         }
     }
 
+    #[inline]
     fn progressed(&self, owner: &LogOwner, progress: &Progress, now: Now, wakes: &mut Wakes) {
         match owner {
             LogOwner::Partition(partition) => {

@@ -121,6 +121,7 @@ const CHORES: [Timed; 9] = [
 
 impl Node {
     /// The next point of time at which [`Node::advance`] has something to do. A few atomic reads.
+    #[inline]
     pub fn next_deadline(&self) -> Mono {
         let chore = Mono(self.next_chore.load(Ordering::Acquire));
         PARTS.iter().map(|part| (part.next_due)(self)).fold(chore, Mono::min)
@@ -170,6 +171,7 @@ impl Node {
     }
 }
 
+#[inline]
 fn earliest_timer(node: &Node) -> Mono {
     node.broker.common.host.timers.earliest().unwrap_or(Mono::NEVER)
 }

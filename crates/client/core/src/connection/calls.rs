@@ -119,6 +119,7 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::begin`].
+    #[inline]
     pub fn begin_encoded(
         &self,
         key: ApiKey,
@@ -132,6 +133,7 @@ impl Connection {
     ///
     /// # Errors
     /// [`ClientFault`]; an error of the call itself means that nothing was sent.
+    #[inline]
     pub fn begin_encoded_at_most(
         &self,
         key: ApiKey,
@@ -139,7 +141,7 @@ impl Connection {
         encode: &dyn Fn(&mut Writer, i16) -> Result<(), EncodeError>,
         timeout: Duration,
     ) -> Result<impl Future<Output = Result<(Bytes, i16), ClientFault>> + Send + use<>, ClientFault> {
-        let replying = self.queue_encoded(key, version_max, encode, Vec::new(), timeout)?;
+        let replying = self.queue_inline(key, version_max, encode, Vec::new(), timeout)?;
         Ok(async move { replying.await.map(|reply| (reply.body, reply.version)) })
     }
 
@@ -180,7 +182,20 @@ impl Connection {
         self.queue_encoded(Q::KEY, version_max, &encoder(request), Vec::new(), timeout)
     }
 
+    /// Not `#[inline]`, so that the generic functions of all crates share one copy.
     fn queue_encoded(
+        &self,
+        key: ApiKey,
+        version_max: i16,
+        encode: &Encode<'_>,
+        batches: Vec<SplicedBatch>,
+        timeout: Duration,
+    ) -> Result<Replying, ClientFault> {
+        self.queue_inline(key, version_max, encode, batches, timeout)
+    }
+
+    #[inline]
+    fn queue_inline(
         &self,
         key: ApiKey,
         version_max: i16,
@@ -223,6 +238,7 @@ fn encoder<Q: Request>(request: &Q) -> impl Fn(&mut Writer, i16) -> Result<(), E
 
 impl Shared {
     /// An encoded request with its size in front, and its correlation id.
+    #[inline]
     fn frame(
         &self,
         key: ApiKey,
@@ -237,6 +253,7 @@ impl Shared {
     }
 
     /// Hands a request to the connection's task.
+    #[inline]
     pub(super) fn send(
         &self,
         key: ApiKey,

@@ -13,6 +13,7 @@ use super::options::ConnectionOptions;
 use crate::address::Address;
 use crate::fault::ClientFault;
 use crate::fault::authentication::AuthenticationFault;
+use crate::runtime::BoxFuture;
 use crate::runtime::concurrent::first_ok;
 use crate::security::tls::{self, TlsConnector};
 
@@ -32,7 +33,17 @@ pub trait Connector: Send + Sync {
     fn connect<'a>(&'a self, address: &'a Address) -> Connecting<'a>;
 }
 
-pub async fn dial(
+/// The future is boxed, so that TLS is not compiled again in each crate that opens connections.
+pub fn dial<'a>(
+    address: &'a Address,
+    options: &'a ConnectionOptions,
+    connector: Option<&'a dyn Connector>,
+    tls: Option<&'a TlsConnector>,
+) -> BoxFuture<'a, Result<Box<dyn Transport>, ClientFault>> {
+    Box::pin(open_transport(address, options, connector, tls))
+}
+
+async fn open_transport(
     address: &Address,
     options: &ConnectionOptions,
     connector: Option<&dyn Connector>,

@@ -40,6 +40,7 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
+    #[inline]
     pub fn of(frame: Frame, written: Option<oneshot::Sender<()>>) -> Outgoing {
         Outgoing {
             frame: Some(frame),
@@ -59,6 +60,7 @@ pub struct Driver {
 impl Driver {
     /// Reads and writes until either side closes the connection, its last clone is dropped, or there was no request for
     /// `idle_max`.
+    #[inline]
     pub fn run(
         self,
         stream: Box<dyn Transport>,
@@ -94,7 +96,7 @@ impl Driver {
             }
             #[cfg(feature = "sasl")]
             if let Some(session) = due_session(&mut session, &mut batch)
-                && let Err(fault) = Box::pin(session.authenticate(&mut line)).await
+                && let Err(fault) = session.authenticate(&mut line).await
             {
                 return self.exchange.set_cause(fault);
             }

@@ -43,6 +43,7 @@ impl Exchange {
         }
     }
 
+    #[inline]
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
     }
@@ -65,6 +66,7 @@ impl Exchange {
     }
 
     /// Passes a response to the oldest pending request; false when there is none.
+    #[inline]
     pub fn complete(&self, frame: Bytes) -> bool {
         match self.state().waiting.as_mut().and_then(VecDeque::pop_front) {
             // The caller may have stopped waiting.
@@ -92,6 +94,7 @@ impl Exchange {
         self.cause.get().cloned()
     }
 
+    #[inline]
     pub fn is_open(&self) -> bool {
         self.state().waiting.is_some()
     }
@@ -115,10 +118,12 @@ impl Exchange {
         state.throttled_until = state.throttled_until.max(Some(now + time));
     }
 
+    #[inline]
     pub fn throttled_until(&self, now: Instant) -> Option<Instant> {
         self.state().throttled_until.filter(|until| *until > now)
     }
 
+    #[inline]
     pub fn throttled_total(&self) -> Duration {
         self.state().throttled_total
     }

@@ -23,11 +23,13 @@ pub struct Frame {
 }
 
 impl Frame {
+    #[inline]
     pub fn size(&self) -> usize {
         self.bytes.len() + self.batches.iter().map(|(_, batch)| batch.len()).sum::<usize>()
     }
 
     /// The bytes in the order in which they are sent.
+    #[inline]
     pub fn pieces(&self) -> Vec<&[u8]> {
         let mut pieces = Vec::with_capacity(2 * self.batches.len() + 1);
         let mut from = 0;
@@ -41,6 +43,7 @@ impl Frame {
 }
 
 /// `batches` fill the gaps that `encode` leaves, in their order.
+#[inline]
 pub fn request(
     key: ApiKey,
     version: i16,
@@ -78,6 +81,7 @@ pub fn request(
 }
 
 /// The correlation id and the body of a response.
+#[inline]
 pub fn response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Bytes), ClientFault> {
     let mut reader = Reader::new(frame);
     let header = ResponseHeader::decode(&mut reader, key.response_header_version(version))

@@ -4,6 +4,9 @@
 //! unread response. When the connection ends, every pending call gets [`ClientFault::Disconnected`], or the fault of a
 //! failed re-authentication.
 //!
+//! Followers copy records through [`Connection::open_with`] and [`Connection::begin_encoded`]. These and their callees are
+//! `#[inline]`, so that they are compiled in the server, which the first build optimises (ADR 0012).
+//!
 //! - `calls`: sends requests and waits for their responses
 //! - [`exchange`]: state shared by the task and the callers: pending requests and the throttle time (KIP-219)
 //! - `dial`: TCP and TLS; `session`: SASL; `driver`: the task; `line`: its writes; `spare`: its memory for responses; `frame`: headers
@@ -92,6 +95,7 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::open`]; see also [`ClientFault::authentication`].
+    #[inline]
     pub fn open_with(
         address: Address,
         options: ConnectionOptions,
@@ -103,6 +107,7 @@ impl Connection {
         })
     }
 
+    #[inline]
     pub(crate) fn open_on(
         address: Address,
         options: ConnectionOptions,
@@ -155,6 +160,7 @@ impl Connection {
     }
 
     /// False once either side has closed it.
+    #[inline]
     pub fn is_open(&self) -> bool {
         self.shared.exchange.is_open()
     }

@@ -18,6 +18,7 @@ use crate::address::Address;
 use crate::connection::versions::ApiRanges;
 use crate::fault::ClientFault;
 use crate::fault::authentication::AuthenticationFault;
+use crate::runtime::BoxFuture;
 use crate::runtime::clock::bounded;
 use crate::security::random::OsRng;
 use crate::security::sasl::Sasl;
@@ -52,7 +53,11 @@ impl Session {
         self.renew_at.is_some_and(|renew_at| Instant::now() >= renew_at)
     }
 
-    pub async fn authenticate(&mut self, line: &mut Line) -> Result<(), ClientFault> {
+    pub fn authenticate<'a>(&'a mut self, line: &'a mut Line) -> BoxFuture<'a, Result<(), ClientFault>> {
+        Box::pin(self.exchange_tokens(line))
+    }
+
+    async fn exchange_tokens(&mut self, line: &mut Line) -> Result<(), ClientFault> {
         let token = match &self.sasl.tokens {
             Some(tokens) => Some(tokens.current().await.map_err(|fault| self.failed(fault))?),
             None => None,

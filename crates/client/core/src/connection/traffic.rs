@@ -40,16 +40,19 @@ impl Traffic {
 pub(crate) struct Meter(Mutex<Traffic>);
 
 impl Meter {
+    #[inline]
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    #[inline]
     pub fn sent(&self, bytes: usize) {
         let mut traffic = self.traffic();
         traffic.requests += 1;
         traffic.bytes_sent += bytes as u64;
     }
 
+    #[inline]
     pub fn received(&self, bytes: usize) {
         let mut traffic = self.traffic();
         traffic.responses += 1;

@@ -45,6 +45,7 @@ impl ApiRanges {
     ///
     /// # Errors
     /// [`ClientFault::UnsupportedVersion`].
+    #[inline]
     pub fn version_of(&self, api: ApiKey, version_max: i16) -> Result<i16, ClientFault> {
         let unsupported = |why| Err(ClientFault::UnsupportedVersion { api, why });
         let Some(theirs) = self.ranges.get(&api.key()) else { return unsupported(Unsupported::NotServed) };

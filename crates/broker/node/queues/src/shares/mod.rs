@@ -255,6 +255,7 @@ impl Shares {
     }
 
     /// When [`Shares::advance`] has something to do. One atomic read.
+    #[inline]
     pub fn next_due(&self) -> Mono {
         Mono(self.next_due.load(Ordering::Acquire))
     }
@@ -276,6 +277,7 @@ impl Shares {
     }
 
     /// How much [`Shares::take_work`] has left. One atomic read.
+    #[inline]
     pub fn ready(&self) -> usize {
         self.ready.load(Ordering::SeqCst)
     }

@@ -10,6 +10,7 @@ use super::QuorumController;
 
 impl QuorumController {
     /// One atomic read.
+    #[inline]
     pub fn has_balance_work(&self) -> bool {
         self.is_balance_due.load(Ordering::Acquire)
     }

@@ -25,6 +25,7 @@ impl SharedWatch {
     }
 
     /// When the next probe is due. It takes one atomic read.
+    #[inline]
     pub fn next_due(&self) -> Mono {
         Mono(self.next_due.load(Ordering::Acquire))
     }

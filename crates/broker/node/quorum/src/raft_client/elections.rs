@@ -30,6 +30,7 @@ impl RaftClient {
     }
 
     /// Whether [`RaftClient::quorum_turn`] has something to do. One atomic read.
+    #[inline]
     pub fn has_quorum_work(&self) -> bool {
         self.has_quorum_work.load(Ordering::Acquire)
     }

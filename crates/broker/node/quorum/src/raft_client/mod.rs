@@ -232,6 +232,7 @@ impl RaftClient {
     }
 
     /// Whether this node leads the quorum. One atomic read.
+    #[inline]
     pub fn leads(&self) -> bool {
         self.leads.load(Ordering::Acquire)
     }

@@ -22,6 +22,7 @@ struct Superfluous {
 
 impl RaftClient {
     /// Whether [`RaftClient::upkeep_turn`] has something to do. One atomic read.
+    #[inline]
     pub fn has_upkeep(&self) -> bool {
         self.has_upkeep.load(Ordering::Acquire)
     }

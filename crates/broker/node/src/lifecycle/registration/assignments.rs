@@ -51,6 +51,7 @@ impl Assignments {
         }
     }
 
+    #[inline]
     pub fn next_due(&self) -> Mono {
         self.0.next_due()
     }
@@ -111,6 +112,7 @@ impl Assignments {
 }
 
 impl HasDeadline for State {
+    #[inline]
     fn next_due(&self) -> Mono {
         if self.waiting.is_empty() { Mono::NEVER } else { self.attempts.next_due() }
     }

@@ -27,12 +27,14 @@ struct State {
 }
 
 impl HasDeadline for State {
+    #[inline]
     fn next_due(&self) -> Mono {
         if self.is_missing { self.attempts.next_due() } else { Mono::NEVER }
     }
 }
 
 impl ControllerRegistration {
+    #[inline]
     pub fn next_due(&self) -> Mono {
         self.0.next_due()
     }
