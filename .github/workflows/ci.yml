@@ -47,7 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      # The committed .ci/passed.txt selects the part of the suites. This job does not change that file in the repository.
+      # The committed .ci/part selects the part of the suites. This job commits no record of the steps that passed.
       - run: .ci/run
 
   # The suites need Linux, so this job runs the tests of the workspace and tries the packages.
