@@ -170,14 +170,15 @@ fn backlogs_crashes_and_new_formats_repeat_nothing_randomized() {
 #[test]
 fn more_rows_than_a_task_remembers_repeat_nothing_randomized() {
     for seed in seeds(0..6) {
+        let crashes = seed / 3 % 2;
         let mut run = Run::new(seed, 1, 200);
         run.driver.hold();
         run.change_right("x", false);
         (0..4500).for_each(|change| run.change_left(change % 1500));
-        run.finish(seed / 3, 500);
+        run.finish(crashes, 500);
         run.driver.hold();
         (0..3).for_each(|_| run.change_right("x", false));
-        run.finish(seed / 3, 500);
+        run.finish(crashes, 500);
     }
 }
 
