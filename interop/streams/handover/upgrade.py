@@ -16,6 +16,8 @@ ARCHIVES = pathlib.Path(__file__).with_name("data")
 ROUNDS, SEED, START_MS = 3, 1, 1_798_761_600_000
 # The archive gets older, and its records must stay.
 NO_RETENTION = ("log.initial.task.delay.ms=86400000", "log.cleaner.backoff.ms=86400000")
+# The library discards state that is older than the tombstones of its changelog. This is a hundred years.
+LASTING_TOMBSTONES = "log.cleaner.delete.retention.ms=3155760000000"
 
 
 def record(home: pathlib.Path, options: argparse.Namespace) -> None:
@@ -32,7 +34,7 @@ def record(home: pathlib.Path, options: argparse.Namespace) -> None:
 
 def resume(home: pathlib.Path, options: argparse.Namespace) -> None:
     subprocess.run(["tar", "-xf", ARCHIVES / "40513f0f.tar.xz", "-C", home], check=True)
-    with one_node(home, *NO_RETENTION) as cluster, contextlib.ExitStack() as stack:
+    with one_node(home, *NO_RETENTION, LASTING_TOMBSTONES) as cluster, contextlib.ExitStack() as stack:
         shop = Shop(home, cluster, options)
         shop.seed = SEED
         shop.records = workload.beginning()
