@@ -105,7 +105,7 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "client-histories-kafka",
         meaning: "the exceptions of client-histories are failures of these clients on Kafka",
-        group: Group::Storage,
+        group: Group::Clients,
         needs: &[Need::Java, Need::Maven, Need::Python, Need::Node, Need::Go, Need::Klamm],
         seconds: 130,
         run: Run::Suite { folder: "clients/histories", arguments: &["--kafka"], variables: &[] },

@@ -64,7 +64,7 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "console",
         meaning: "the web console works in Chromium, also while a node fails",
-        group: Group::Storage,
+        group: Group::Connect,
         needs: &[Need::Node, Need::Chromium, Need::Klamm],
         seconds: 310,
         run: Run::Suite { folder: "operations/console", arguments: &[], variables: &[] },
