@@ -25,7 +25,8 @@ impl Copy {
     pub fn make(repo: &Repo, plants: &[Plant]) -> io::Result<Copy> {
         let folder = repo.target().join("planted");
         let root = folder.join("workspace");
-        for file in repo.files.iter().filter(|file| is_needed(file)) {
+        // Tests also read files of the suites and of the manual, so all files are copied.
+        for file in &repo.files {
             let bugs: Vec<&Plant> = plants.iter().filter(|plant| plant.file == *file).collect();
             let mut content = fs::read(repo.root.join(file))?;
             if !bugs.is_empty() {
@@ -72,18 +73,6 @@ impl Copy {
         let target = Target { folder: folder.strip_prefix(&self.root).ok()?.to_owned(), has_unit_tests };
         Some((target, Program { file, folder: folder.to_owned() }))
     }
-}
-
-/// Whether builds and tests read a file.
-fn is_needed(file: &Path) -> bool {
-    [".cargo", "crates", "src", "tests", "interop/protocol/golden/data"]
-        .iter()
-        .any(|folder| file.starts_with(folder))
-        || !has_parent(file)
-}
-
-fn has_parent(file: &Path) -> bool {
-    file.parent().is_some_and(|parent| parent != Path::new(""))
 }
 
 fn write(path: &Path, content: &[u8]) -> io::Result<()> {
