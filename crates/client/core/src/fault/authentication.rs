@@ -1,7 +1,5 @@
 //! Failed authentications (Kafka: `AuthenticationException`).
 
-use std::fmt;
-
 use klamm_base::ErrorCode;
 
 /// Why client and node do not accept each other. Another attempt with the same settings would fail again.
@@ -24,7 +22,7 @@ pub enum AuthenticationFault {
 impl AuthenticationFault {
     /// The client ends the exchange itself, for example because the node does not know the password.
     #[cfg(feature = "sasl")]
-    pub(crate) fn of_exchange(cause: impl fmt::Display) -> AuthenticationFault {
+    pub(crate) fn of_exchange(cause: impl std::fmt::Display) -> AuthenticationFault {
         AuthenticationFault::Sasl { error: ErrorCode::SaslAuthenticationFailed, cause: cause.to_string() }
     }
 }
