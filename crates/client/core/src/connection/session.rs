@@ -53,6 +53,7 @@ impl Session {
         self.renew_at.is_some_and(|renew_at| Instant::now() >= renew_at)
     }
 
+    /// The future is boxed, so that SASL is not compiled again in each crate that opens connections.
     pub fn authenticate<'a>(&'a mut self, line: &'a mut Line) -> BoxFuture<'a, Result<(), ClientFault>> {
         Box::pin(self.exchange_tokens(line))
     }
