@@ -20,8 +20,9 @@ from wait import wait_for
 END = b"end"
 GZIP = 1
 DAY_MS = 86_400_000
-# The coordinator does not know a new topic yet, is loading, unavailable or another one, or still ends the last transaction.
-COORDINATOR_NOT_READY = (3, 14, 15, 16, 51)
+# The coordinator is loading, unavailable or another one, or it still writes the markers of the last transaction.
+COORDINATOR_NOT_READY = (14, 15, 16, 51)
+UNKNOWN_TOPIC_OR_PARTITION = 3
 # Maximum number of bytes that a batch needs besides the value of its only record.
 OVERHEAD = 90
 
@@ -73,9 +74,13 @@ def ask_coordinator(brokers: Brokers, key: str, api: str, version: int, **fields
         if not brokers.is_running(found.node_id):
             raise NotReady("the coordinator is stopped")
         answer = brokers.to(found.node_id).ask(api, version, **fields)
-        is_by_topic = api == "AddPartitionsToTxn"
-        ready(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code if is_by_topic
-              else answer.error_code)
+        if api == "AddPartitionsToTxn":
+            error_code = answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code
+            if error_code == UNKNOWN_TOPIC_OR_PARTITION:
+                raise NotReady("the coordinator does not know the new topic yet")
+        else:
+            error_code = answer.error_code
+        ready(error_code)
         return [answer]
 
     return wait_for(f"{api} of {key}", attempt, retried=NotReady)[0]

@@ -253,16 +253,21 @@ class Reader(Client):
     def live(self) -> None:
         consumer = self.open()
         polls = Polls(self, consumer)
+        has_failed_request = False
         while self.continues():
             polls.read()
             self.next.update(polls.next)
-            if self.chance.random() < 0.3:
-                self.ask_end(consumer, self.chance.choice(ALL))
-        # librdkafka may never finish closing after a failed request for offsets (its issue 3470). Without a group, no broker
-        # waits for that.
+            if self.chance.random() < 0.3 and self.ask_end(consumer, self.chance.choice(ALL)) == -1:
+                has_failed_request = True
+        if not has_failed_request:
+            consumer.close()
+            return
+        # librdkafka may never finish closing after a failed request for offsets. Without a group, no broker waits for that.
         closing = threading.Thread(target=consumer.close, daemon=True)
         closing.start()
         closing.join(10)
+        if closing.is_alive():
+            print(f"{self.name} does not close after a failed request for offsets", flush=True)
 
     def ask_end(self, consumer: Consumer, part: TopicPartition) -> int:
         """Returns the high watermark, or -1."""
