@@ -4,8 +4,9 @@
 //! unread response. When the connection ends, every pending call gets [`ClientFault::Disconnected`], or the fault of a
 //! failed re-authentication.
 //!
-//! Followers copy records through [`Connection::open_with`] and [`Connection::begin_encoded`]. These and what they
-//! call for each request are `#[inline]`, so that they are compiled in the server, which the first build optimises (ADR 0012).
+//! Followers copy records through [`Connection::open_with`] and [`Connection::begin_encoded`]. These and most of
+//! what they call for each request are `#[inline]`, so that they are compiled in the server, which the first build optimises
+//! (ADR 0012).
 //!
 //! - `calls`: sends requests and waits for their responses
 //! - [`exchange`]: state shared by the task and the callers: pending requests and the throttle time (KIP-219)
