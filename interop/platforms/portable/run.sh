@@ -4,11 +4,11 @@ source "$(dirname "$0")/../../lib/env.sh"
 cd "$repo" || exit
 # Other steps use the programs in the usual folder meanwhile.
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$repo/target}/portable
+export KLAMM_BIN=$CARGO_TARGET_DIR/debug/klamm EXAMPLE=$CARGO_TARGET_DIR/debug/examples/exactly_once
 cargo test --quiet --workspace --features portable --no-run
 # This is the limit of open files in a shell of macOS.
 (ulimit -Sn 256 && cargo test --quiet --workspace --features portable --no-fail-fast)
 
-export KLAMM_BIN=$CARGO_TARGET_DIR/debug/klamm EXAMPLE=$CARGO_TARGET_DIR/debug/examples/exactly_once
 interop/storage/kill9/run.sh --cycles 8
 interop/storage/power/run.sh --cycles 4
 interop/storage/faults/run.sh
