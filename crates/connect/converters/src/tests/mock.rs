@@ -2,8 +2,10 @@
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread::JoinHandle;
 
 use serde_json::{Value as Json, json};
 
@@ -27,17 +29,41 @@ pub struct State {
 
 pub struct MockRegistry {
     pub url: String,
+    address: SocketAddr,
     state: Arc<Mutex<State>>,
+    is_stopped: Arc<AtomicBool>,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// Closes the listener. The tests start more registries than a shell of macOS allows open files.
+impl Drop for MockRegistry {
+    fn drop(&mut self) {
+        self.is_stopped.store(true, Ordering::SeqCst);
+        // The connection wakes the thread.
+        if TcpStream::connect(self.address).is_ok()
+            && let Some(thread) = self.thread.take()
+        {
+            let _ = thread.join();
+        }
+    }
 }
 
 impl MockRegistry {
-    /// Its thread ends with the process.
     pub fn start() -> MockRegistry {
-        let (listener, state) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::<Mutex<State>>::default());
-        let registry =
-            MockRegistry { url: format!("http://{}", listener.local_addr().unwrap()), state: state.clone() };
-        std::thread::spawn(move || listener.incoming().for_each(|stream| serve(&stream.unwrap(), &state)));
-        registry
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        let state = Arc::<Mutex<State>>::default();
+        let is_stopped = Arc::<AtomicBool>::default();
+        let thread = std::thread::spawn({
+            let state = state.clone();
+            let is_stopped = is_stopped.clone();
+            move || {
+                for stream in listener.incoming().take_while(|_| !is_stopped.load(Ordering::SeqCst)) {
+                    serve(&stream.unwrap(), &state);
+                }
+            }
+        });
+        MockRegistry { url: format!("http://{address}"), address, state, is_stopped, thread: Some(thread) }
     }
 
     /// A registry with these versions of the subject `t-value`.

@@ -71,7 +71,8 @@ async fn a_record_that_violates_the_selected_schema_is_reported() {
 #[tokio::test]
 async fn a_union_is_written_as_its_branch() {
     let text = r#"{"oneOf":[{"type":"null"},{"type":"string"},{"type":"boolean"}]}"#;
-    let mut task = start(&MockRegistry::with("JSON", &[text]), &[]);
+    let registry = MockRegistry::with("JSON", &[text]);
+    let mut task = start(&registry, &[]);
     let data = task.read("t", b"\0\0\0\0\x01true").await.unwrap();
     assert_eq!(task.write("t", &data).await.unwrap(), b"\0\0\0\0\x01true");
 }

@@ -14,7 +14,8 @@ const IMPORTS: &str = "import 'google/protobuf/timestamp.proto'; import 'google/
 
 /// `setting` is `name=value`, or empty.
 async fn read_bytes(text: &str, payload: &[u8], setting: &str) -> Result<String, Failure> {
-    let mut task = start(&MockRegistry::with("PROTOBUF", &[text]), setting.split_once('=').as_slice());
+    let registry = MockRegistry::with("PROTOBUF", &[text]);
+    let mut task = start(&registry, setting.split_once('=').as_slice());
     task.read("t", &[&[0, 0, 0, 0, 1], payload].concat()).await.map(|data| shown(&data).replace('"', "'"))
 }
 

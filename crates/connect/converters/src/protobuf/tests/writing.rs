@@ -77,7 +77,8 @@ async fn null_is_kept_or_its_loss_is_a_warning() {
         (&with_default, &[optional, ("ignore.default.for.nullables", "true")], "null", ""),
         (&list, &[optional], "[]", "an empty one"),
     ] {
-        let mut task = start(&MockRegistry::with("PROTOBUF", &[]), settings);
+        let registry = MockRegistry::with("PROTOBUF", &[]);
+        let mut task = start(&registry, settings);
         let bytes = task.write("t", &row("Row", vec![("a", schema.clone(), Value::Null)])).await.unwrap();
         assert_eq!(shown(&task.read("t", &bytes).await.unwrap()), format!("{{\"a\":{expected}}}"));
         let warnings = task.warnings.all().concat();
@@ -91,7 +92,8 @@ async fn null_is_kept_or_its_loss_is_a_warning() {
 async fn a_selected_schema_decides_the_message_and_the_numbers_and_types_of_fields() {
     let text = "syntax = 'proto3'; message First { int32 a = 2; } \
                 message Row { fixed32 b = 3; sint64 a = 9; string s = 1; oneof o { int32 x = 4; int32 y = 5; } }";
-    let mut task = start(&MockRegistry::with("PROTOBUF", &[text]), &LATEST);
+    let registry = MockRegistry::with("PROTOBUF", &[text]);
+    let mut task = start(&registry, &LATEST);
     assert_eq!(
         task.write("t", &numbers(&["a", "b"], 7)).await.unwrap()[4..],
         [1, 2, 2, 29, 7, 0, 0, 0, 72, 14]
@@ -126,7 +128,8 @@ async fn enums_and_oneofs_that_were_read_are_written_again() {
 
 #[tokio::test]
 async fn the_null_arrays_of_a_schema_change_cause_no_warning() {
-    let mut task = start(&MockRegistry::with("PROTOBUF", &[]), &[]);
+    let registry = MockRegistry::with("PROTOBUF", &[]);
+    let mut task = start(&registry, &[]);
     let list = ("enumValues", Schema::optional(Type::Array(Schema::required(Type::String))), Value::Null);
     task.write("t", &row("io.debezium.connector.mysql.SchemaChangeValue", vec![list])).await.unwrap();
     assert!(task.warnings.all().is_empty());
