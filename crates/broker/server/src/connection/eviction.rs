@@ -81,13 +81,20 @@ fn relieve(shared: &Shared, now: Instant) {
     let pools = &*shared.pools;
     let weight = |one: &MemoryUse, is_full| {
         let weight = one.weight_of_requests(is_full, pools.stall_max, now);
-        weight.filter(|_| !is_full || !pools.has_turn(one.id))
+        weight.filter(|_| !is_full || !may_exceed_pool(one, pools))
     };
     close_some(&memory_uses, pools, &pools.requests, pools.storing.get(), |one| one.held.get(), weight);
     close_stalled_turn_holder(&memory_uses, pools, now);
     let weight = |one: &MemoryUse, is_full| one.weight_of_responses(is_full, pools.stall_max, now);
     close_some(&memory_uses, pools, &pools.responses, 0, |one| one.unsent.get(), weight);
     resume_waiting(&memory_uses, shared);
+}
+
+/// Whether a connection has the turn, or is about to get it. One read can fill a small pool before that.
+fn may_exceed_pool(one: &MemoryUse, pools: &Pools) -> bool {
+    let awaits_turn =
+        matches!(one.wants.get(), Some(Want::Read(arriving)) if arriving.size != FrameSize::Small);
+    pools.has_turn(one.id) || (awaits_turn && pools.is_turn_free() && pools.allows_turn(one.held.get()))
 }
 
 /// Closes the connection that has the turn if it has stalled. Others wait for the turn even when memory is free.
@@ -337,6 +344,16 @@ mod tests {
         world.shared.leave(&other);
         world.relieve_after(20);
         assert!(huge.wakeup.is_woken() && !huge.is_closing.get());
+    }
+
+    #[test]
+    fn a_frame_that_fills_the_pool_alone_gets_the_turn() {
+        let world = World::new();
+        let huge = world.unfinished(17 * MIB);
+        huge.wants.set(Some(Want::Read(Arriving { size: FrameSize::Huge, has_begun: true })));
+        world.relieve_after(10);
+        assert!(!huge.is_closing.get());
+        assert!(world.shared.pools.has_turn(huge.id));
     }
 
     #[test]
