@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::memory_use::{MemoryUse, Want};
+use super::memory_use::{Arrived, MemoryUse, Want};
 use super::read_limit::Arriving;
 use super::receive::{FrameSize, LEAN_READ_BYTES};
 use super::shared::Shared;
@@ -92,8 +92,12 @@ fn relieve(shared: &Shared, now: Instant) {
 
 /// Whether a connection has the turn, or is about to get it. One read can fill a small pool before that.
 fn may_exceed_pool(one: &MemoryUse, pools: &Pools) -> bool {
-    let awaits_turn =
-        matches!(one.wants.get(), Some(Want::Read(arriving)) if arriving.size != FrameSize::Small);
+    let awaits_turn = match one.wants.get() {
+        Some(Want::Read(arriving)) => arriving.size != FrameSize::Small,
+        Some(Want::Response) => false,
+        // It asks for the turn with its next read, or is closed as stalled.
+        None => one.arrived.get() == Arrived::Unfinished,
+    };
     pools.has_turn(one.id) || (awaits_turn && pools.is_turn_free() && pools.allows_turn(one.held.get()))
 }
 
@@ -222,7 +226,6 @@ mod tests {
 
     use super::*;
     use crate::connection::End;
-    use crate::connection::memory_use::Arrived;
     use crate::connection::wakeup::Wakeup;
     use crate::scheduling::pool::Account;
 
@@ -350,10 +353,20 @@ mod tests {
     fn a_frame_that_fills_the_pool_alone_gets_the_turn() {
         let world = World::new();
         let huge = world.unfinished(17 * MIB);
+        world.relieve_after(5);
+        assert!(!huge.is_closing.get(), "it has not tried to read again");
         huge.wants.set(Some(Want::Read(Arriving { size: FrameSize::Huge, has_begun: true })));
         world.relieve_after(10);
         assert!(!huge.is_closing.get());
         assert!(world.shared.pools.has_turn(huge.id));
+    }
+
+    #[test]
+    fn a_stalled_frame_that_fills_the_pool_alone_is_closed() {
+        let world = World::new();
+        let huge = world.unfinished(17 * MIB);
+        world.relieve_after(5_100);
+        assert!(huge.is_closing.get());
     }
 
     #[test]
