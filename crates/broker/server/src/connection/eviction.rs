@@ -6,7 +6,9 @@
 //! | short (connections wait) | connections with a stalled request | clients that have stopped reading |
 //! | full | connections with requests that are not being answered | connections with unsent responses |
 //!
-//! Requests that wait for a disk or for replicas do not make the pool full: they only slow down the producers.
+//! Requests that wait for a disk or for replicas do not make the pool full: they only slow down the producers. A single
+//! request may be larger than the pool, so the connection that has the turn, or is about to get it, is closed only if it
+//! has stalled.
 //!
 //! Connections that hold the most bytes for the longest time are closed first, and only as many as necessary. Then
 //! waiting connections continue as far as there is memory, small requests first.
