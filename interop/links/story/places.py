@@ -35,8 +35,8 @@ class Campus(Cluster):
         else:
             (secrets := home / "secrets").mkdir()
             (secrets / LINK).write_text(password(LINK))
-            super().__init__(home, BROKERS, BROKERS, None, [*SETTINGS, f"klamm.links.secrets.dir={secrets}", *settings],
-                             {1: [embedded("https")]}, security=security)
+            own = [f"klamm.links.secrets.dir={secrets}", "klamm.schema.registry.reserved=true"]
+            super().__init__(home, BROKERS, BROKERS, None, [*SETTINGS, *own, *settings], {1: [embedded("https")]}, security=security)
         for node in self.nodes.values():
             node.cluster_id = cluster_id
 

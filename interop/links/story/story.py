@@ -23,8 +23,8 @@ from wait import PATIENCE, wait_for
 
 RIGHTS = (rules(APPLICATIONS, "ALL Topic shop-*", "ALL Topic data-*", "ALL Topic mail-*", "READ Group *", "WRITE TransactionalId *")
           + rules(LINK, "READ,DESCRIBE_CONFIGS Topic *", "DESCRIBE,DESCRIBE_CONFIGS Group *"))
-# Links do not copy it.
-OF_CLUSTER = rules(LINK, "DESCRIBE Cluster kafka-cluster")
+# Links do not copy these. Klamm reserves the topic of the schemas, so `*` does not cover it.
+OF_CLUSTER = rules(LINK, "DESCRIBE Cluster kafka-cluster", "READ,DESCRIBE_CONFIGS Topic _schemas")
 REVOKED = rules("reader", f"READ Topic {ORDERS}")
 IDS = ("Zmlyc3Rfc2l0ZV9rbGFtbQ", "c2Vjb25kX3NpdGVfa2xhbQ", "dGhpcmRfc2l0ZV9rbGFtbQ")
 ALL_TOPICS = ("--topic", "(shop|data|mail)-.*")

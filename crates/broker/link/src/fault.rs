@@ -196,6 +196,9 @@ impl Fault {
             }
             Fault::NoBatch { .. } => "Check the tiered storage of the source.".to_owned(),
             Fault::NoAuthorizer => "Use the link without `--acls`; `klamm link set` has `--no-acls`.".to_owned(),
+            Fault::Denied { .. } if topic == crate::selection::SCHEMAS_TOPIC => {
+                "Grant this right at the source with the topic's literal name, because Klamm reserves the topic.".to_owned()
+            }
             Fault::Denied { .. } => "Grant this right at the source.".to_owned(),
             Fault::Refused { .. } | Fault::Behind { .. } | Fault::Fallen { .. } => "If this lasts, check the health of the source.".to_owned(),
             Fault::Deleted => format!("The copy stays. Delete it if it is not needed; {keep}."),

@@ -47,8 +47,8 @@ pub(super) fn keep_if_needed(link: &mut LinkDefinition, survey: &mut SourceSurve
     let warning = topic.map(|topic| {
         format!(
             "The schemas of the source cannot be copied: {}. The id in a copied record may mean another schema in this \
-             cluster.",
-            topic.fault.cause
+             cluster. {}",
+            topic.fault.cause, topic.fault.remedy
         )
     });
     link.schemas_topic = None;
