@@ -86,7 +86,7 @@ def of_coordinator(brokers: Brokers, group: str, api: str, version: int, **field
 def commit(brokers: Brokers, group: str, offsets: Mapping[Place, int]) -> None:
     topics = [{"name": name, "partitions": [
         {"partition_index": partition, "committed_offset": offset, "committed_leader_epoch": -1, "committed_metadata": f"by {group}"}
-        for (topic, partition), offset in offsets.items() if topic == name]} for name in TOPICS]
+        for (topic, partition), offset in offsets.items() if topic == name]} for name in {topic for topic, _ in offsets}]
     of_coordinator(brokers, group, "OffsetCommit", 8, generation_id_or_member_epoch=-1, member_id="", group_instance_id=None,
                    topics=topics)
 

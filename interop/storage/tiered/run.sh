@@ -25,7 +25,7 @@ install_azurite() {
 
 # runs PART ARGUMENT...: whether the arguments name this part, or none.
 runs() {
-  [[ " ${*:2} " == *" $1 "* || ! " ${*:2} " =~ \ (switch|kills|faults|client|restore|upgrade|disaster|measure|--help)\  ]]
+  [[ " ${*:2} " == *" $1 "* || ! " ${*:2} " =~ \ (switch|kills|faults|client|restore|upgrade|disaster|undo|measure|--help)\  ]]
 }
 
 need_python

@@ -8,6 +8,7 @@ import measure
 import restore
 import s3_client
 import switch
+import undo.scenario
 import upgrade
 from disaster import scenario
 from parts import Part, run_parts
@@ -20,6 +21,7 @@ PARTS: dict[str, Part] = {
     "restore": lambda home, options: restore.run(home, options.partitions),
     "upgrade": lambda home, options: upgrade.record(home, options.record) if options.record else upgrade.run(home),
     "disaster": lambda home, _: scenario.run(home),
+    "undo": lambda home, options: undo.scenario.run(home, options.seeds),
     "measure": measure.run,
 }
 
@@ -30,6 +32,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--records", type=int, default=300, help="switch, faults: number of records of each old topic, at least 100")
     parser.add_argument("--kills", type=int, default=10, help="kills: number of kills")
     parser.add_argument("--seed", type=int, default=1, help="kills: selects the victims and the pauses")
+    parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2], help="undo: each selects a history")
     parser.add_argument("--cases", nargs="+", choices=faults.CASES, default=faults.CASES, help="faults: only these")
     parser.add_argument("--partitions", type=int, default=100, help="restore: number of partitions, at least 10")
     parser.add_argument("--record", metavar="COMMIT", help="upgrade: write the archive with KLAMM_BIN, a build of this commit")

@@ -103,4 +103,12 @@ pub const STEPS: &[Step] = &[
         seconds: 90,
         run: Run::Suite { folder: "storage/tiered", arguments: &["disaster"], variables: &[] },
     },
+    Step {
+        name: "tiered-undo",
+        meaning: "restores to random times of a history with mistakes and kills agree with a ledger",
+        group: Group::Storage,
+        needs: TIERED_NEEDS,
+        seconds: 120,
+        run: Run::Suite { folder: "storage/tiered", arguments: &["undo"], variables: &[] },
+    },
 ];

@@ -1,0 +1,1 @@
+"""Restores to earlier times of a generated history; `scenario` has the steps."""
