@@ -16,8 +16,6 @@ from lab import Lab, file_system
 from quiet import stay_quiet
 
 QUIET = "quiet"
-# Klamm does not name these causes, so the cases fail. They run only if they are named exactly.
-KNOWN_GAPS = {"backup-directory-not-shared"}
 
 
 def passes(name: str, options: argparse.Namespace) -> bool:
@@ -55,9 +53,6 @@ def main() -> None:
     names: list[str] = []
     for pattern in options.names or ["*"]:
         names += fnmatch.filter([QUIET, *CASES], pattern) or parser.error(f"no case is named {pattern}")
-    for name in KNOWN_GAPS.intersection(names).difference(options.names):
-        print(f"not run, a known gap: {name}")
-        names.remove(name)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = list(pool.map(lambda name: passes(name, options), names))
     print(f"{sum(results)} of {len(results)} passed")

@@ -214,6 +214,7 @@ klamm.rest.max.connections: {kind: INT, min: 16}
 klamm.rest.memory.max.bytes: {kind: LONG, min: 8388608}
 klamm.rest.request.max.bytes: {kind: INT, min: 1024}
 klamm.rest.sasl.listener: {kind: STRING}
+klamm.retention.hold: {kind: BOOLEAN}
 klamm.schema.registry.acls.enable: {kind: BOOLEAN}
 klamm.schema.registry.allow.anonymous: {kind: BOOLEAN}
 klamm.schema.registry.compatibility.level: {kind: STRING}

@@ -19,10 +19,11 @@ use crate::not_applied::{Counted, counted};
 const MARK: &[u8] = b"Klamm";
 
 /// Settings of topics, each with the value that turns on a protection.
-const PROTECTIONS: [(&str, &str); 3] = [
+const PROTECTIONS: [(&str, &str); 4] = [
     ("confluent.key.schema.validation", "true"),
     ("confluent.value.schema.validation", "true"),
     ("klamm.durability", "commit"),
+    ("klamm.retention.hold", "true"),
 ];
 const GROUP_PREFIX: &str = "klamm.share.";
 
@@ -105,7 +106,10 @@ impl fmt::Display for SettingsAtRisk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "these nodes have registered as Kafka or an earlier release of Klamm: {}. ", self.nodes)?;
         if let Some(topics) = &self.topics {
-            write!(f, "Kafka ignores schema validation and klamm.durability of these topics: {topics}. ")?;
+            write!(
+                f,
+                "Kafka ignores schema validation, klamm.durability and klamm.retention.hold of these topics: {topics}. "
+            )?;
         }
         if let Some(groups) = &self.groups {
             write!(

@@ -21,6 +21,9 @@ pub fn rule_of(name: &str) -> Option<Rule> {
     lists.into_iter().find(|(names, _)| names.contains(&name)).map(|(_, rule)| rule)
 }
 
+/// The setting that keeps retention from deleting restored records.
+pub const RETENTION_HOLD: &str = "klamm.retention.hold";
+
 const IN_EFFECT: &[&str] = &[
     "cleanup.policy",
     "compression.gzip.level",
@@ -50,6 +53,7 @@ const PROTECTING: &[&str] = &[
     "flush.messages",
     "flush.ms",
     "klamm.durability",
+    RETENTION_HOLD,
     "max.decompressed.message.bytes",
     "min.insync.replicas",
     "unclean.leader.election.enable",
@@ -83,6 +87,7 @@ pub fn protects_less(name: &str, value: &str, other: &str) -> bool {
             "min.insync.replicas" => value.parse().unwrap_or(0),
             "flush.messages" | "flush.ms" => value.parse::<i64>().map_or(0, i64::saturating_neg),
             "klamm.durability" => i64::from(value == "commit"),
+            RETENTION_HOLD => i64::from(value.eq_ignore_ascii_case("true")),
             "unclean.leader.election.enable" => i64::from(value.eq_ignore_ascii_case("false")),
             _ => 0,
         }

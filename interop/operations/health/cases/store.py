@@ -83,7 +83,7 @@ def backup_directory_not_shared(lab: Lab) -> Cause:
     for node in lab.nodes:
         lab.set(*BACKUP, *directory(lab, f"store-{node}"), on=node)
     lab.up().write("orders")
-    return Cause(["store|director", "share|same|differ"], "", lab.nodes)
+    return Cause(["store|director", "share|same|differ"], "backup", lab.nodes)
 
 
 @case("Aiven-Open/tiered-storage-for-apache-kafka/issues/574")

@@ -12,8 +12,8 @@ from restore import of_coordinator
 from wait import wait_for
 
 GROUP = "billing"
-# A restore with --unlimited-retention may write this out.
-DEFAULTS = {"retention.bytes": "-1"}
+# A restore adds this setting unless the topic never expires.
+HOLD = {"klamm.retention.hold": "true"}
 # Timestamp, key and value.
 Record = tuple[int, bytes, bytes | None]
 
@@ -77,11 +77,11 @@ class Topic:
         changes = [(acknowledged, values[key]) for sent, acknowledged, values in self.changes if key in values and sent <= until]
         return [value for _, value in changes[sum(acknowledged < since for acknowledged, _ in changes) - 1:]]
 
-    def check(self, brokers: Brokers, name: str, span: Span, overrides: dict[str, str]) -> None:
+    def check(self, brokers: Brokers, name: str, span: Span) -> None:
         """Compares the restored topic `name` with this one."""
         settings = wait_for(f"{name} has settings", lambda: brokers.settings(name), retried=NotReady)
-        allowed = [DEFAULTS | it | overrides for it in self.possible("settings", span.saved, span.at) if it]
-        assert DEFAULTS | settings in allowed, f"{name} has {settings} instead of one of {allowed}, {span}"
+        allowed = [HOLD | it for it in self.possible("settings", span.saved, span.at) if it]
+        assert HOLD | settings in allowed, f"{name} has {settings} instead of one of {allowed}, {span}"
         assert brokers.partitions(name).keys() == set(self.partitions), f"{name} has other partitions"
         commits = group_offsets(brokers)
         for partition in self.partitions:

@@ -10,7 +10,7 @@ from nodes import Cluster
 from numbered import Worker
 from restore import restore
 from stores import BUCKET, PREFIX, Minio, bucket_settings
-from undo.history import TOPICS, WRONG_RETENTION, History
+from undo.history import TOPICS, History
 from undo.ledger import GROUP, Span, Topic, group_offsets, now_ms
 
 COPY = "copy"
@@ -75,16 +75,14 @@ def check_restore(history: History, cluster: Cluster, at: int, names: list[str],
     """Restores the topics with these names to a time, and returns the report."""
     saved = history.saved_until(at)
     lives = [it for it in (*history.living.values(), *(topic for topic, _ in history.deleted)) if it.name in names]
-    settings = [it for topic in lives for it in topic.possible("settings", saved, at) if it]
-    overrides = {"retention.ms": "-1"} if any(WRONG_RETENTION.items() <= it.items() for it in settings) else {}
-    report = restored(cluster, "--at", str(at), *options, *(["--unlimited-retention"] if overrides else []))
+    report = restored(cluster, "--at", str(at), *options)
     assert not any(it["gaps"] for topic in report["topics"] for it in topic["partitions"]), report
     assert at != saved or not report["lacks_records"], report
     span = Span(saved, at if at == saved else report["recovery_point_ms"], at)
     brokers, found = Brokers(cluster.nodes), {it["id"]: it["name"] for it in report["topics"]}
     for topic in lives:
         if name := found.pop(topic.id, None):
-            topic.check(brokers, name, span, overrides)
+            topic.check(brokers, name, span)
         else:
             assert None in topic.possible("settings", saved, at), f"{topic.name} is missing, {span}"
     assert not found, f"{found} did not exist, {span}"
@@ -114,7 +112,7 @@ def undo_in_place(history: History, times: list[tuple[Topic, int]]) -> str:
     for number, (topic, at) in enumerate(history.deleted):
         name = f"deleted-{number}" if topic.name in history.living or number + 1 < len(history.deleted) else topic.name
         report = restored(history.cluster, "--topic", topic.name, f"--topic-id={topic.id}", *(["--as", name] * (name != topic.name)))
-        topic.check(history.brokers, name, Span(at, at, at), {})
+        topic.check(history.brokers, name, Span(at, at, at))
     return report["backup"]["id"]
 
 

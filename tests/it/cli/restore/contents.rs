@@ -5,7 +5,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use super::{SECRET, cluster, committed, has, records, restore_line, wait_for_backup};
-use crate::harness::Shell;
+use crate::harness::{Dev, Shell};
 
 const PASSWORD: &str = "the-password-of-ann";
 
@@ -46,12 +46,51 @@ fn records_without_segments_log_starts_users_and_quotas_come_back() {
     ann.with_flags(["-X", "sasl.mechanism=SCRAM-SHA-512", "-X", &login]).until("topic list", |_| true);
 }
 
+/// The content of a folder in the archive of a commit.
+fn unpack(commit: &str, folder: &str) -> TempDir {
+    let target = TempDir::new().unwrap();
+    let archive = format!("{}/tests/it/earlier/data/{commit}/store.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let mut tar = Command::new("tar");
+    tar.args(["-xzf", &archive, "-C"]).arg(target.path());
+    if folder != "." {
+        tar.args(["--strip-components=1", folder]);
+    }
+    assert!(tar.status().unwrap().success());
+    target
+}
+
+/// The store has two segments and a group, in the format without points. The disks have neither record.
+#[test]
+fn a_store_without_points_is_restored_and_its_cluster_continues_in_it() {
+    let restored = |store: &TempDir, options: &str| {
+        let new = cluster(store.path(), "--override klamm.remote.storage.read.only=true");
+        new.ok(&format!("{} --yes {options}", restore_line(&new, store.path())));
+        (records(&new), committed(&new, "billing"))
+    };
+    let store = unpack("40513f0f", "store");
+    assert_eq!(restored(&store, ""), ("0=first 1=second ".to_owned(), 1.into()));
+
+    let settings = format!(
+        "--tiered --override 'klamm.remote.storage.url={}' --override klamm.remote.backup.interval.ms=100 \
+         --override offsets.retention.minutes=2147483647",
+        store.path().display()
+    );
+    let old = Dev::in_dir(unpack("40513f0f", "disks"), &settings);
+    old.ok("record produce orders third");
+    assert_eq!(records(&old), "0=first 1=second 2=third ");
+    wait_for_backup(&old, store.path());
+    let at = super::now_ms();
+    old.ok("group reset billing --topic orders:0 --to-offset 3 --yes");
+    wait_for_backup(&old, store.path());
+    for (options, offset) in [(String::new(), 3), (format!("--at {at}"), 1)] {
+        assert_eq!(restored(&store, &options), (records(&old), offset.into()));
+    }
+}
+
 /// The store has a segment, a plain head, an encrypted head, a user and a group, in the first format with points.
 #[test]
 fn a_store_of_an_earlier_version_is_restored() {
-    let store = TempDir::new().unwrap();
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/earlier/data/aa3c549/store.tar.gz");
-    assert!(Command::new("tar").args(["-xzf", archive, "-C"]).arg(store.path()).status().unwrap().success());
+    let store = unpack("aa3c549", ".");
     let new = cluster(store.path(), "");
     let outcome =
         new.json(&format!("{} --yes --take-over", restore_line(&new, store.path())))["outcome"].take();

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use klamm_client::{Config, KafkaProducer, ProducerRecord};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -71,6 +72,82 @@ fn a_missing_chunk_is_a_named_gap_unless_an_earlier_head_has_its_records() {
         omitted.contains("message.max.bytes=2000000") && omitted.matches("server.properties").count() == 1,
         "{omitted}"
     );
+}
+
+/// Commits offset 0, aborts 2, and commits 4. `settle` is called after each record and each marker.
+async fn write_transactions(dev: &Dev, value_bytes: usize, settle: impl Fn()) {
+    let config = Config::from_file(dev.dir().join("client.properties")).unwrap().set("transactional.id", "a");
+    let mut producer = KafkaProducer::<str, str>::new(&config).unwrap();
+    producer.init_transactions().await.unwrap();
+    for commits in [true, false, true] {
+        producer.begin_transaction().unwrap();
+        producer
+            .send(ProducerRecord::new("orders").partition(0).value(&*"v".repeat(value_bytes)))
+            .await
+            .unwrap();
+        settle();
+        if commits { producer.commit_transaction().await } else { producer.abort_transaction().await }
+            .unwrap();
+        dev.until("transaction list --open -o name", str::is_empty);
+        settle();
+    }
+}
+
+fn committed_offsets(dev: &Dev) -> String {
+    dev.ok("record consume orders --committed --format '%o '")
+}
+
+#[tokio::test]
+async fn a_missing_chunk_does_not_commit_aborted_records() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    let dev = cluster(store, ALL);
+    dev.ok("topic create orders");
+    // Each record becomes a chunk, together with the marker before it.
+    let written = std::cell::Cell::new(0);
+    write_transactions(&dev, 300_000, || {
+        written.set(written.get() + 1);
+        crate::process::eventually("the record is saved", || chunks(store).len() >= (written.get() + 1) / 2);
+    })
+    .await;
+    wait_for_backup(&dev, store);
+    drop(dev);
+    let heads = Vec::from_iter(
+        files(store).into_keys().filter(|path| path.extension().is_some_and(|it| it == "head")),
+    );
+    for path in heads[..heads.len() - 1].iter().chain(chunks(store).last()) {
+        std::fs::remove_file(path).unwrap();
+    }
+
+    let new = cluster(store, ALL);
+    let outcome = restore_with_losses(&new, &format!("{} --yes --take-over", restore_line(&new, store)));
+    let partition = &outcome["topics"][0]["partitions"][0];
+    assert_eq!(json!([partition["gaps"], partition["aborted_transactions"]]), json!([[[3, 4]], 1]));
+    assert_eq!([committed_offsets(&new), offsets(&new)], ["0 ", "0 2 "]);
+}
+
+#[tokio::test]
+async fn a_missing_segment_does_not_commit_aborted_records() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    let dev = cluster(store, "--override klamm.remote.backup.topics=none");
+    dev.ok("topic create orders -c remote.storage.enable=true -c internal.segment.bytes=1000");
+    // Each batch has its own segment, because a record and a marker do not fit into one.
+    write_transactions(&dev, 900, || ()).await;
+    assert_eq!(dev.run_with_input("record produce orders", "v".repeat(900)).status, 0);
+    super::wait_for(store, r#""endOffset":5,"#);
+    super::wait_for(store, r#""name":"orders""#);
+    drop(dev);
+    for path in
+        files(store).into_keys().filter(|path| path.to_string_lossy().contains("/00000000000000000003-"))
+    {
+        std::fs::remove_file(path).unwrap();
+    }
+
+    let new = cluster(store, "");
+    let outcome = restore_with_losses(&new, &format!("{} --yes --take-over", restore_line(&new, store)));
+    assert_eq!(outcome["topics"][0]["copy_of"], "orders", "{outcome}");
+    assert_eq!(committed_offsets(&new), "0 4 ");
 }
 
 #[test]

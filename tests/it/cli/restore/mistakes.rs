@@ -5,7 +5,7 @@ use std::path::Path;
 
 use klamm_base::rng::{Rng, SeededRng};
 use klamm_client::{Config, KafkaConsumer};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{
@@ -277,25 +277,33 @@ fn a_copy_of_the_cluster_does_not_become_the_source_of_the_original() {
 }
 
 #[test]
-fn expired_records_are_restored_only_after_a_decision() {
+fn expired_records_stay_until_they_are_released() {
     let store = TempDir::new().unwrap();
     let store = store.path();
-    // Retention does not run during this test.
-    let dev = cluster(
-        store,
-        "--override klamm.remote.backup.topics=all --override log.initial.task.delay.ms=3600000",
-    );
-    dev.ok("topic create orders -c retention.ms=1h");
+    let dev = cluster(store, ALL);
+    dev.ok("topic create orders -c retention.ms=1h -c klamm.retention.hold=true");
     dev.file("old.jsonl", format!(r#"{{"value":"old","timestamp":{}}}"#, now_ms() - 7_200_000));
     dev.ok("record produce orders --file old.jsonl --input json");
     wait_for_backup(&dev, store);
-    let refusal = dev.fails(&format!("{} --topic orders --as old --yes", restore_line(&dev, store)));
-    assert!(refusal.contains("older than retention.ms"), "{refusal}");
-    dev.ok("topic create old");
-    let refusal = dev
-        .fails(&format!("{} --topic orders --as old --yes --unlimited-retention", restore_line(&dev, store)));
+    dev.ok("topic create existing");
+    let line = format!("{} --topic orders --yes", restore_line(&dev, store));
+    let refusal = dev.fails(&format!("{line} --as existing --unlimited-retention"));
     assert!(refusal.contains("other settings"), "{refusal}");
-    dev.ok("topic delete old --yes");
-    restore(&dev, store, "--topic orders --as old --unlimited-retention");
-    assert_eq!((records(&dev, "old").len(), setting(&dev, "old", "retention.ms")), (1, "-1".into()));
+    dev.ok("config set topic existing retention.ms=1h --yes");
+    for name in ["existing", "new"] {
+        assert_eq!(restore(&dev, store, &format!("--topic orders --as {name}"))["held_topics"][0], name);
+    }
+    dev.ok(&format!("{line} --as unlimited --unlimited-retention"));
+    dev.ok(&format!("{line} --as expiring --allow-expiry"));
+
+    // Retention has visited the other topics when it has emptied the last one.
+    dev.until("record consume expiring", str::is_empty);
+    assert_eq!(["existing", "new", "unlimited"].map(|topic| records(&dev, topic).len()), [1; 3]);
+    dev.until("cluster health -o json", |text| text.contains("klamm backup release"));
+    assert!(dev.fails("backup release absent --yes").contains("absent"));
+    dev.ok("backup release new --yes");
+    dev.until("record consume new", str::is_empty);
+    assert_eq!(dev.json("backup release --yes")["outcome"]["topics"], json!(["existing", "orders"]));
+    dev.until("record consume existing", str::is_empty);
+    dev.until("cluster health -o json", |text| !text.contains("klamm backup release"));
 }

@@ -208,7 +208,7 @@ async fn a_lost_cluster_is_restored_from_its_store() {
 }
 
 #[tokio::test]
-async fn several_backups_and_expired_segments_need_a_decision() {
+async fn several_backups_need_a_decision_and_expired_segments_stay() {
     let home = TempDir::new().unwrap();
     let store = home.path().join("store");
     std::fs::create_dir(&store).unwrap();
@@ -223,9 +223,7 @@ async fn several_backups_and_expired_segments_need_a_decision() {
 
     let several = new.fails(&restore);
     assert!(several.contains("backups of several clusters") && several.contains(id), "{several}");
-    let expired = new.fails(&format!("{restore} --backup {id}"));
-    assert!(expired.contains("retention deletes segments of orders at once"), "{expired}");
     assert_eq!(new.ok("topic list -o name"), "");
-    new.ok(&format!("{restore} --backup {id} --unlimited-retention"));
+    assert_eq!(new.json(&format!("{restore} --backup {id}"))["outcome"]["held_topics"], json!(["orders"]));
     assert_eq!(records(&new), "0=kept ");
 }

@@ -49,3 +49,20 @@ async fn a_queue_continues_with_its_unfinished_jobs() {
     assert_eq!(new.json(&restore)["outcome"]["existing_offsets"], 1);
     assert_eq!(work(&new).await, "three", "a second run keeps the progress");
 }
+
+#[tokio::test]
+async fn a_queue_is_set_back_to_its_jobs_of_an_earlier_time() {
+    let store = TempDir::new().unwrap();
+    let dev = cluster(store.path(), "--override klamm.remote.backup.topics=all");
+    dev.ok("topic create mails");
+    dev.ok("config set group mailers share.auto.offset.reset=earliest --yes");
+    for job in ["one", "two"] {
+        dev.ok(&format!("record produce mails {job}"));
+    }
+    assert_eq!(work(&dev).await, "one");
+    wait_for_backup(&dev, store.path());
+    let at = super::now_ms();
+    dev.ok("group reset mailers --topic mails --to latest --yes");
+    dev.ok(&format!("{} --group mailers --at {at} --yes", restore_line(&dev, store.path())));
+    assert_eq!(work(&dev).await, "two");
+}

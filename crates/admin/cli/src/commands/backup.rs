@@ -4,11 +4,11 @@ use std::cell::RefCell;
 
 use clap::{ArgGroup, Args, Subcommand};
 use klamm_base::Uuid;
-use klamm_operations::restore::{BackupChoice, BackupWindow, Erase, Erased};
+use klamm_operations::restore::{BackupChoice, BackupWindow, Erase, Erased, Released, release};
 use klamm_operations::units::time_text;
 use klamm_operations::{Changed, CommandLine};
 
-use super::store_flags::StoreFlags;
+use super::store_flags::LocationFlags;
 use crate::change::ChangeFlags;
 use crate::context::Context;
 use crate::exit::Done;
@@ -28,13 +28,18 @@ pub enum Verb {
         after_help = "Examples:\n  klamm backup erase customers --server-properties /etc/kafka/server.properties"
     )]
     Erase(EraseFlags),
+    /// Let retention delete the records that `klamm restore` has brought back
+    ///
+    /// This removes the setting klamm.retention.hold. Records that are older than their topic allows are then deleted.
+    #[command(after_help = "Examples:\n  klamm backup release\n  klamm backup release orders --yes")]
+    Release(ReleaseFlags),
 }
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("store").required(true).args(["from", "server_properties"]))]
 pub struct DescribeFlags {
     #[command(flatten)]
-    store: StoreFlags,
+    store: LocationFlags,
     /// The backup to use, if the store has those of several clusters
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     backup: Option<Uuid>,
@@ -46,7 +51,15 @@ pub struct EraseFlags {
     /// The name of the topic
     topic: String,
     #[command(flatten)]
-    store: StoreFlags,
+    store: LocationFlags,
+    #[command(flatten)]
+    change: ChangeFlags,
+}
+
+#[derive(Args)]
+pub struct ReleaseFlags {
+    /// The names of the topics [default: all whose retention is held]
+    topics: Vec<String>,
     #[command(flatten)]
     change: ChangeFlags,
 }
@@ -59,7 +72,7 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
     match verb {
         Verb::Describe(DescribeFlags { store, backup }) => {
             let choice = backup.map_or(BackupChoice::Only, BackupChoice::Id);
-            let window = BackupWindow::read(&store.resolve()?.0, choice, &progress).await;
+            let window = BackupWindow::read(&store.resolve()?, choice, &progress).await;
             bar.borrow_mut().clear();
             let window = window?;
             context.show(&window, |page| describe(page, &window))
@@ -68,13 +81,27 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
             let cluster = context.cluster().await?;
             let command =
                 store.add_to(CommandLine::new("backup erase").operand(&topic)).for_cluster(&cluster);
-            let erase = Erase { store: store.resolve()?.0, topic };
+            let erase = Erase { store: store.resolve()?, topic };
             let run = async |mode| {
                 let outcome = erase.run(&cluster, mode, &progress).await;
                 bar.borrow_mut().clear();
                 Ok(Changed { dry_run: mode.is_dry_run(), command: command.clone(), outcome: outcome? })
             };
             context.change_with(run, change, Some("No restore can undo this. Erase?"), erased).await
+        }
+        Verb::Release(ReleaseFlags { topics, change }) => {
+            let cluster = context.cluster().await?;
+            let command = topics
+                .iter()
+                .fold(CommandLine::new("backup release"), CommandLine::operand)
+                .for_cluster(&cluster);
+            let run = async |mode| {
+                let outcome = release(&cluster, &topics, mode).await?;
+                Ok(Changed { dry_run: mode.is_dry_run(), command: command.clone(), outcome })
+            };
+            context
+                .change_with(run, change, Some("Let retention delete their expired records?"), released)
+                .await
         }
     }
 }
@@ -118,7 +145,17 @@ fn erased(page: &mut Page, erased: &Erased) {
             count(erased.packs, "pack")
         ));
     }
-    page.names([topic]).note(
+    page.names([topic]).warn_all(&erased.warnings).note(
         "copies and old versions of the bucket, and the backups of other clusters, keep what they have",
     );
+}
+
+fn released(page: &mut Page, released: &Released) {
+    if released.topics.is_empty() {
+        page.line("No topic has its own hold of retention.");
+    } else {
+        let verb = page.tense("Released", "Would release");
+        page.line(format_args!("{verb} the retention of {}.", released.topics.join(", ")));
+    }
+    page.names(&released.topics).warn_all(&released.warnings);
 }

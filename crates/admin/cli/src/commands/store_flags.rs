@@ -13,7 +13,7 @@ use klamm_settings::remote::{LOCAL_CLASS, StoreSettings, properties_of_store, st
 use crate::input;
 
 #[derive(Args)]
-pub struct StoreFlags {
+pub struct LocationFlags {
     /// The store: an s3://, gs:// or az:// URL, or a directory. Credentials are found as by a broker
     #[arg(long, value_name = "STORE", value_hint = ValueHint::AnyPath, conflicts_with = "server_properties")]
     from: Option<String>,
@@ -26,6 +26,13 @@ pub struct StoreFlags {
     /// Take the store and its credentials from the settings of a broker
     #[arg(long, value_name = "FILE")]
     server_properties: Option<PathBuf>,
+}
+
+/// The flags of a command that also reads encrypted objects.
+#[derive(Args)]
+pub struct StoreFlags {
+    #[command(flatten)]
+    location: LocationFlags,
     /// A file with further secrets of the backup, one in each line, such as those before a change
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
@@ -33,7 +40,7 @@ pub struct StoreFlags {
 
 impl StoreFlags {
     pub fn is_given(&self) -> bool {
-        self.from.is_some() || self.server_properties.is_some()
+        self.location.from.is_some() || self.location.server_properties.is_some()
     }
 
     /// The store that is given, and the secrets of its backup.
@@ -44,10 +51,7 @@ impl StoreFlags {
 
     /// The same, with the store as the settings of a broker.
     pub fn properties(&self) -> Result<(Properties, Vec<Password>)> {
-        let (store, secret) = match &self.server_properties {
-            Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display()))?,
-            None => (self.store(self.from.as_deref().unwrap_or_default())?, None),
-        };
+        let (store, secret) = self.location.properties()?;
         let listed = self.secret_file.as_deref().map(input::text).transpose()?.unwrap_or_default();
         let variable = std::env::var("KLAMM_BACKUP_SECRET").ok();
         let all = variable
@@ -57,6 +61,27 @@ impl StoreFlags {
             .chain(listed.trim_start_matches('\u{feff}').lines());
         let distinct = BTreeSet::from_iter(all.map(str::trim).filter(|text| !text.is_empty()));
         Ok((store, distinct.into_iter().map(Password::new).collect()))
+    }
+
+    /// Adds these flags to a command.
+    pub fn add_to(&self, command: CommandLine) -> CommandLine {
+        self.location
+            .add_to(command)
+            .option("secret-file", self.secret_file.as_ref().map(|path| path.display()))
+    }
+}
+
+impl LocationFlags {
+    pub fn resolve(&self) -> Result<StoreSettings> {
+        store_of_properties(&self.properties()?.0).map_err(Fault::invalid)
+    }
+
+    /// The store as the settings of a broker, and the secret of the backup if the file has one.
+    fn properties(&self) -> Result<(Properties, Option<String>)> {
+        match &self.server_properties {
+            Some(path) => store_of_file(path).map_err(|fault| fault.context(path.display())),
+            None => Ok((self.store(self.from.as_deref().unwrap_or_default())?, None)),
+        }
     }
 
     fn store(&self, from: &str) -> Result<Properties> {
@@ -95,7 +120,6 @@ impl StoreFlags {
             .option("endpoint", &self.endpoint)
             .option("region", &self.region)
             .option("server-properties", self.server_properties.as_ref().map(|path| path.display()))
-            .option("secret-file", self.secret_file.as_ref().map(|path| path.display()))
     }
 }
 

@@ -1,8 +1,11 @@
 //! Carries out the plan of a restore.
 
+use std::collections::BTreeMap;
+
 use klamm_base::Uuid;
 use klamm_client_core::admin::records::delete_records;
 use klamm_client_core::{Cluster, ErrorCode};
+use klamm_link::selection::SCHEMAS_TOPIC;
 use klamm_remote::backup::hold::Hold;
 use klamm_remote::restore::{Action, Inventory, Plan};
 
@@ -42,6 +45,7 @@ impl Survey {
             outcome.failures.extend(self.settings.apply_settings(cluster).await);
             self.write_catalogue(cluster, progress).await?;
             topics::create(cluster, &self.plan, mode, progress).await?;
+            self.hold_existing(cluster, mode).await?;
             self.fill_partitions(cluster, &mut outcome, progress).await?;
             self.keep_after_cut(cluster, progress).await?;
             groups::restore(cluster, &self.groups, mode, &mut outcome, progress).await?;
@@ -92,6 +96,16 @@ impl Survey {
         }
     }
 
+    /// Whether a new cluster with a registry gets records, and the store has no schemas that a later run could add.
+    fn loses_schemas(&self, topic: &str) -> bool {
+        let saved = self.backup.as_ref().and_then(|it| it.cluster.topics.iter().find(|it| it.name == topic));
+        let is_unsaved = self.backup.is_none() || saved.is_some_and(|topic| !topic.has_records);
+        is_unsaved
+            && self.in_use.is_empty()
+            && !self.uses_own_backup()
+            && self.target.topics.contains_key(topic)
+    }
+
     /// Appends the records of the backup, sets the log starts, and ends the open transactions.
     async fn fill_partitions(
         &self,
@@ -112,10 +126,10 @@ impl Survey {
         }));
 
         let behind = Vec::from_iter(changed.iter().filter(|partition| partition.gets_records()));
-        workers::map_large(&behind, progress, "appending records", async |it| {
-            self.records(cluster, it).append().await
-        })
-        .await?;
+        let at_gaps = workers::map_large(&behind, progress, "appending records", async |it| {
+            Ok((&it.id, self.records(cluster, it).append().await?))
+        });
+        let at_gaps = BTreeMap::from_iter(at_gaps.await?);
         let starts = changed
             .iter()
             .filter(|it| ranges[&it.id].as_ref().is_ok_and(|range| range.start < it.offsets.start));
@@ -125,7 +139,7 @@ impl Survey {
         for (id, range) in leaders::wait(cluster, ends, progress).await? {
             if let Some(partition) = outcome.partition_mut(&id) {
                 partition.serves(range?);
-                partition.aborted_transactions = 0;
+                partition.aborted_transactions = at_gaps.get(&id).copied().unwrap_or(0);
             }
         }
         let started =
@@ -134,9 +148,11 @@ impl Survey {
         for id in leaders::abort_transactions(cluster, &restored.collect(), progress).await? {
             outcome.partition_mut(&id).into_iter().for_each(|partition| partition.aborted_transactions += 1);
         }
-        let schemas = self.backup.as_ref().map(|backup| backup.cluster.schemas_topic.as_str());
-        if let Some(topic) = schemas.filter(|topic| changed.iter().any(|it| &*it.id.topic == *topic)) {
-            outcome.failures.extend(schemas::skip_ids(cluster, topic).await.err());
+        let schemas = self.backup.as_ref().map_or(SCHEMAS_TOPIC, |backup| &backup.cluster.schemas_topic);
+        if changed.iter().any(|it| &*it.id.topic == schemas) {
+            outcome.failures.extend(schemas::skip_ids(cluster, schemas, schemas::SKIPPED_IDS).await.err());
+        } else if self.loses_schemas(schemas) {
+            outcome.failures.extend(schemas::skip_ids(cluster, schemas, schemas::UNKNOWN_IDS).await.err());
         }
         Ok(())
     }

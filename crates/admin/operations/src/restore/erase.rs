@@ -1,5 +1,6 @@
 //! Removes from the store all records of a topic that its logs no longer have; see [`klamm_remote::backup::erasures`].
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -49,6 +50,7 @@ pub struct Erased {
     pub objects: usize,
     pub segments: usize,
     pub packs: usize,
+    pub warnings: Vec<String>,
 }
 
 /// One run.
@@ -113,7 +115,7 @@ impl Erase {
                 let erased_ms = erasure.record().await?;
                 let (objects, logs) = erasure.wait_for_leaders(erased_ms).await?;
                 // A second run finds a deleted topic by its heads, so these go last.
-                outcome.packs = erasure.rewrite_packs(&objects, &logs).await?;
+                (outcome.packs, outcome.warnings) = erasure.rewrite_packs(&objects, &logs).await?;
                 let known = catalogue::read(cluster, own, progress).await?;
                 outcome.segments = erasure.delete_segments(&known, living, &logs).await?;
                 outcome.objects = erasure.delete_objects(&objects, &logs).await?;
@@ -238,13 +240,18 @@ impl Erasure<'_> {
         Ok(keys.len())
     }
 
-    async fn rewrite_packs(&self, objects: &Objects<'_>, logs: &Logs) -> Result<usize> {
+    /// Returns their number, and warnings.
+    async fn rewrite_packs(&self, objects: &Objects<'_>, logs: &Logs) -> Result<(usize, Vec<String>)> {
+        let warnings = RefCell::new(Vec::new());
         let is_erased = |entry: &Entry| {
             self.ids.contains(&entry.topic_id)
                 && logs.get(&entry.id()).is_none_or(|log| entry.head < log.name)
         };
-        let changed =
-            workers::map_large(&objects.packs, self.progress, "rewriting packs", async |(key, time_ms)| {
+        let changed = workers::map_large(
+            &objects.packs,
+            self.progress,
+            "rewriting packs",
+            async |(key, time_ms)| {
                 let Some((entries, _)) = objects.read_index(key).await? else { return Ok(false) };
                 if !entries.iter().any(|(entry, _)| is_erased(entry)) {
                     return Ok(false);
@@ -257,16 +264,23 @@ impl Erasure<'_> {
                 for (entry, place) in
                     pack::decode(&object).map_err(|fault| malformed(self.store, key, fault))?
                 {
-                    // A damaged part is dropped, because it would get a new checksum.
                     let part = object.get(place.start as usize..place.end as usize);
-                    let intact = part
-                        .filter(|part| klamm_records::crc::crc32c(part) == entry.crc && !is_erased(&entry));
-                    kept.extend(intact.map(|part| (entry, object.slice_ref(part))));
+                    match part.filter(|part| klamm_records::crc::crc32c(part) == entry.crc) {
+                        _ if is_erased(&entry) => {}
+                        Some(part) => kept.push((entry, object.slice_ref(part))),
+                        // It would get a new checksum, and so count as intact.
+                        None => warnings.borrow_mut().push(format!(
+                            "dropped the damaged offsets {} to {} of partition {} of the topic with the id {} from {}",
+                            entry.start, entry.end - 1, entry.partition, entry.topic_id, self.store.store.location(key)
+                        )),
+                    }
                 }
                 self.store.put(key.clone(), pack::encode(&kept, *time_ms)).await?;
                 Ok(true)
-            });
-        Ok(changed.await?.into_iter().filter(|has_changed| *has_changed).count())
+            },
+        );
+        let count = changed.await?.into_iter().filter(|has_changed| *has_changed).count();
+        Ok((count, warnings.into_inner()))
     }
 
     /// The brokers record the end of these deletions after the window.

@@ -164,6 +164,10 @@ pub fn not_restored(plan: &Plan, backup: Option<&Backup>, journal: &Journal) -> 
     };
     let mut all =
         Vec::from_iter(kinds::omissions(Carrier::Restore, &is_lacking).into_iter().map(Omitted::from));
+    all.extend(backup.map(|_| Omitted {
+        what: "groups that had no offsets at the recovery point".to_owned(),
+        consequence: "they skip the restored records unless auto.offset.reset or share.auto.offset.reset is earliest".to_owned(),
+    }));
     let withheld =
         backup.into_iter().flat_map(|backup| backup.logs.values()).filter(|log| log.head.is_withheld);
     all.extend(withheld.map(|log| Omitted {

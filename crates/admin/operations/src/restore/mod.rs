@@ -10,8 +10,8 @@
 //!
 //! - `store`: segments; `backup`: everything else in the store; `saved_logs`: its records; `supply`: the batches of both
 //! - `target`: topics and defaults of the cluster; `catalogue`: `__remote_log_metadata`
-//! - `survey`, `partition`, `applications`, `cutting`, `expiry`: the plan; `apply`: the order of the steps; `journal`: earlier runs
-//! - `owners`, `topics`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
+//! - `survey`, `partition`, `applications`, `cutting`: the plan; `apply`: the order of the steps; `journal`: earlier runs
+//! - `owners`, `topics`, `retention`, `records`, `schemas`, `groups`, `settings`, `acls`: the steps
 //! - `outcome`, `losses`, `warnings`: the report
 //! - `window`: the times that a backup has; `rewind`: sets groups back to one; `erase`: removes them for a topic
 
@@ -22,7 +22,6 @@ mod backup;
 mod catalogue;
 mod cutting;
 mod erase;
-mod expiry;
 mod groups;
 mod journal;
 mod losses;
@@ -30,6 +29,7 @@ mod outcome;
 mod owners;
 mod partition;
 mod records;
+mod retention;
 mod rewind;
 mod saved_logs;
 mod schemas;
@@ -47,6 +47,7 @@ pub use backup::BackupChoice;
 pub use erase::{Erase, Erased};
 pub use klamm_remote::restore::Selection;
 pub use outcome::{Action, Restored, RestoredPartition, RestoredTopic};
+pub use retention::{Released, release};
 pub use rewind::Rewound;
 pub use survey::{Restore, Survey};
 pub use window::BackupWindow;

@@ -23,6 +23,8 @@ pub struct Restored {
     pub topics_without_point: Vec<String>,
     /// The topics without which it would be several intervals later.
     pub topics_holding_back: Vec<String>,
+    /// The topics in which retention deletes nothing until it is released.
+    pub held_topics: Vec<String>,
     /// The store has gaps, or lacks records that are known to have existed.
     pub lacks_records: bool,
     /// The producers with transactions after the recovery point, which may be incomplete.

@@ -1,6 +1,6 @@
 //! Appends the records that no segment of the catalogue has, at their own offsets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::{Bytes, BytesMut};
 use klamm_client_core::admin::transactions::describe_producers;
@@ -14,7 +14,7 @@ use super::store::Reader;
 use super::supply::{Batch, Supply};
 use crate::brokers::ask::only;
 use crate::brokers::batches;
-use crate::brokers::leaders::FOREIGN_PRODUCER;
+use crate::brokers::leaders::{FOREIGN_PRODUCER, abort_transactions};
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, Result, cut};
 
@@ -38,14 +38,19 @@ impl Records<'_> {
 
     /// Fails unless a log that ends at `end` and the store have the same batch where the shorter of the two ends.
     pub async fn check(&self, end: i64) -> Result<()> {
-        let PlannedPartition { id, name, present, offsets, newer, appends_from, .. } = self.partition;
+        let PlannedPartition { id, name, present, offsets, newer, appends_from, gaps, .. } = self.partition;
         let offset = end.min(offsets.end) - 1;
         let head = self.backup.and_then(|backup| backup.logs.get(&name.id)).map(|log| &log.head);
         let is_supplied = newer.iter().any(|(_, it)| it.contains(&offset))
             || head.is_some_and(|it| (it.chunks.start..it.end).contains(&offset));
         // A log that a restore has begun has only supplied batches, unless it is complete and has copied them again.
         let needs_supplied = !self.is_original && end < offsets.end;
-        if offset < present.map_or(*appends_from, |it| it.local_start) || !(is_supplied || needs_supplied) {
+        // A gap has the markers that an interrupted run has written there.
+        let is_in_gap = !self.is_original && gaps.iter().any(|gap| gap.contains(&offset));
+        if offset < present.map_or(*appends_from, |it| it.local_start)
+            || !(is_supplied || needs_supplied)
+            || is_in_gap
+        {
             return Ok(());
         }
         let fetched = batches::fetch(self.cluster, id, offset).await;
@@ -68,14 +73,44 @@ impl Records<'_> {
         ))
     }
 
-    /// Appends all records after the end of the log.
-    pub async fn append(&self) -> Result<()> {
-        let PlannedPartition { id, offsets, appends_from, .. } = self.partition;
+    /// Appends all records after the end of the log. Returns the number of transactions that it has aborted at gaps.
+    ///
+    /// A gap may have had the marker that has aborted a transaction. The producer's next commit must not cover its records.
+    pub async fn append(&self) -> Result<usize> {
+        let PlannedPartition { id, offsets, appends_from, gaps, .. } = self.partition;
         let known = self.known_producers().await?;
         let mut end = *appends_from;
+        let mut aborted = 0;
+        let mut gaps = Vec::from_iter(
+            gaps.iter().filter(|gap| offsets.start < gap.start && end < gap.end && gap.end < offsets.end),
+        );
+        gaps.sort_by_key(|gap| gap.start);
+        for gap in gaps {
+            end = self.append_until(end, gap.start, known.as_ref()).await?;
+            let markers =
+                abort_transactions(self.cluster, &BTreeMap::from([(id.clone(), 0..end)]), &|_, _, _| ())
+                    .await?
+                    .len();
+            aborted += markers;
+            end += markers as i64;
+            if end > gap.end {
+                let text = format!(
+                    "the gap at offset {} of {id} has no room for the ends of {markers} open transactions",
+                    gap.start
+                );
+                return Err(Fault::new(FaultKind::Conflict, text).with_remedy("Delete the topic. Restore it with an earlier --at, or from a copy of the bucket that has these offsets."));
+            }
+        }
+        self.append_until(end, offsets.end, known.as_ref()).await?;
+        Ok(aborted)
+    }
+
+    /// Appends the batches that begin before `limit` to a log that ends at `end`. Returns its new end.
+    async fn append_until(&self, mut end: i64, limit: i64, known: Option<&BTreeSet<i64>>) -> Result<i64> {
+        let id = &self.partition.id;
         let mut supply = self.supply(end);
-        while end < offsets.end {
-            let (request, next) = self.next_request(&mut supply, known.as_ref()).await?;
+        while end < limit {
+            let (request, next) = next_request(&mut supply, limit, known).await?;
             match batches::produce(self.cluster, id, request, ProduceRequest::ACKS_OF_RESTORE).await {
                 Ok(end_before) if end_before == end => end = next,
                 Ok(_) => return Err(self.diverged(end)),
@@ -91,7 +126,7 @@ impl Records<'_> {
                 }
             }
         }
-        Ok(())
+        Ok(end)
     }
 
     /// A cluster on restored disks will assign the producer ids again that it has forgotten, and would take the new
@@ -107,40 +142,40 @@ impl Records<'_> {
         })?;
         Ok(Some(producers.iter().map(|producer| producer.producer_id).collect()))
     }
+}
 
-    /// The batches of the next request, and the offset after them.
-    async fn next_request(
-        &self,
-        supply: &mut Supply<'_>,
-        known: Option<&BTreeSet<i64>>,
-    ) -> Result<(Bytes, i64)> {
-        let mut request = BytesMut::new();
-        let mut next = self.partition.offsets.end;
-        while request.len() < REQUEST_BYTES
-            && let Some((header, batch)) = supply.next().await?
-            && header.base_offset < self.partition.offsets.end
+/// The batches of the next request, and the offset after them.
+async fn next_request(
+    supply: &mut Supply<'_>,
+    limit: i64,
+    known: Option<&BTreeSet<i64>>,
+) -> Result<(Bytes, i64)> {
+    let mut request = BytesMut::new();
+    let mut next = limit;
+    while request.len() < REQUEST_BYTES
+        && let Some((header, batch)) = supply.next().await?
+        && header.base_offset < limit
+    {
+        let position = request.len();
+        request.extend_from_slice(&batch);
+        let BatchHeader { producer_id, producer_epoch, base_sequence, .. } = header;
+        if (0..FOREIGN_PRODUCER).contains(&producer_id)
+            && known.is_some_and(|known| !known.contains(&producer_id))
         {
-            let position = request.len();
-            request.extend_from_slice(&batch);
-            let BatchHeader { producer_id, producer_epoch, base_sequence, .. } = header;
-            if (0..FOREIGN_PRODUCER).contains(&producer_id)
-                && known.is_some_and(|known| !known.contains(&producer_id))
-            {
-                patch::set_producer(
-                    &mut request[position..],
-                    producer_id | FOREIGN_PRODUCER,
-                    producer_epoch,
-                    base_sequence,
-                );
-            }
-            next = header.next_offset();
+            patch::set_producer(
+                &mut request[position..],
+                producer_id | FOREIGN_PRODUCER,
+                producer_epoch,
+                base_sequence,
+            );
         }
-        // The last records were deleted, but their offsets must not be used again.
-        if request.is_empty() {
-            return Ok((empty_batch(next - 1), next));
-        }
-        Ok((request.freeze(), next))
+        next = header.next_offset();
     }
+    // The last records were deleted, but their offsets must not be used again.
+    if request.is_empty() {
+        return Ok((empty_batch(next - 1), next));
+    }
+    Ok((request.freeze(), next))
 }
 
 /// A batch without records, as compaction leaves it at the end of a log.

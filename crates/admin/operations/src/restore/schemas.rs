@@ -19,20 +19,23 @@ use crate::brokers::permission::refusal;
 use crate::schemas::stored;
 use crate::{Fault, Result};
 
-const SKIPPED_IDS: i32 = 1_000;
+/// Number of ids that the old cluster may have assigned after its last backup.
+pub const SKIPPED_IDS: i32 = 1_000;
+/// The same if the backup has no schemas. A restored record must rather have an unknown id than that of a new schema.
+pub const UNKNOWN_IDS: i32 = 1_000_000;
 /// Klamm's registry takes the version in a deletion of this subject as the highest id of its context.
 const HIGHEST_ID: &str = "__highest_schema_id";
 const PLACEHOLDER: &str = r#"{"type":"record","name":"KlammSkippedIds","fields":[]}"#;
 
-/// Skips the next ids of each context, once for each cluster.
-pub async fn skip_ids(cluster: &Cluster, topic: &str) -> Result<()> {
-    let skipped = skip(cluster, &TopicPartition::new(topic, 0)).await;
+/// Skips the next `count` ids of each context, once for each cluster.
+pub async fn skip_ids(cluster: &Cluster, topic: &str, count: i32) -> Result<()> {
+    let skipped = skip(cluster, &TopicPartition::new(topic, 0), count).await;
     skipped.map_err(|fault| {
         refusal(fault, format!("cannot skip schema ids in {topic}"), "Read and Write on this topic")
     })
 }
 
-async fn skip(cluster: &Cluster, id: &TopicPartition) -> Result<()> {
+async fn skip(cluster: &Cluster, id: &TopicPartition, count: i32) -> Result<()> {
     let mut ranges = leaders::wait(cluster, BTreeMap::from([(id.clone(), 0)]), &|_, _, _| ()).await?;
     let range = ranges.remove(id).ok_or_else(|| Fault::not_found("the topic does not exist"))??;
     // The marker gets into the next backup, whose restore must skip ids again. The id of the catalogue differs
@@ -44,7 +47,9 @@ async fn skip(cluster: &Cluster, id: &TopicPartition) -> Result<()> {
     if ids.is_done {
         return Ok(());
     }
-    batches::produce(cluster, id, ids.skipping_batch(crate::now_ms())?, batches::ALL_REPLICAS).await.map(drop)
+    batches::produce(cluster, id, ids.skipping_batch(count, crate::now_ms())?, batches::ALL_REPLICAS)
+        .await
+        .map(drop)
 }
 
 /// What the records of the topic say about ids.
@@ -81,10 +86,10 @@ impl Ids {
     }
 
     /// All records are in one batch, so that an interruption leaves either all or none.
-    fn skipping_batch(&self, now_ms: i64) -> Result<Bytes> {
+    fn skipping_batch(&self, count: i32, now_ms: i64) -> Result<Bytes> {
         let mut records = vec![deletion(&self.marker, 1)];
         for (prefix, highest) in &self.highest {
-            let id = highest.saturating_add(SKIPPED_IDS);
+            let id = highest.saturating_add(count);
             let subject = format!("{prefix}{HIGHEST_ID}");
             let key = format!(r#"{{"keytype":"SCHEMA","subject":{},"version":1,"magic":1}}"#, json!(subject));
             let value =
@@ -127,7 +132,7 @@ mod tests {
             ids.note(&json!({ "keytype": "SCHEMA", "subject": subject }), &json!({ "id": id }));
         }
         ids.note(&json!({ "keytype": "CONTEXT", "context": ".empty" }), &Value::Null);
-        let batch = ids.skipping_batch(0).expect("small");
+        let batch = ids.skipping_batch(SKIPPED_IDS, 0).expect("small");
         for (marker, is_done) in [("first", true), ("second", false)] {
             let mut after = Ids::new(marker.into());
             let next = stored::replay(&batch, &mut |key, value| after.note(key, value));

@@ -47,8 +47,6 @@ pub struct Restore {
     pub discards_rest: bool,
     /// Whether all partitions end at the recovery point.
     pub cuts: bool,
-    /// Whether the user sees a preview, or has accepted that retention deletes restored segments at once.
-    pub accepts_expiry: bool,
     /// False for a survey that only compares the store with the cluster.
     pub checks_members: bool,
 }
@@ -232,6 +230,7 @@ impl Survey {
         if !self.brokers.are_read_only() {
             self.in_use = self.topics_in_use();
         }
+        self.plan_hold(cluster).await?;
         topics::create(cluster, &self.plan, Mode::DryRun, progress).await?;
         self.plan_partitions(cluster, progress).await?;
         self.plan_records(cluster, restore.cuts, progress).await?;
@@ -240,7 +239,7 @@ impl Survey {
             let warnings = groups::check_members(cluster, &mut self.groups, is_renamed).await?;
             self.expected.warnings.extend(warnings);
         }
-        self.check_expiry_of_copies(cluster, restore.accepts_expiry, progress).await?;
+        self.expected.warnings.extend(warnings::of_existing(&self.plan, &restore.selection, &self.journal));
         if !restore.selection.includes_all() && !self.groups.is_empty() {
             let text = "the recovery point covers only the selected topics, so groups may be ahead of their results in others";
             self.expected.warnings.push(text.to_owned());
@@ -293,10 +292,6 @@ impl Survey {
         .map_err(|conflicts| conflict(&conflicts, &deleted))?;
         let plan = &self.plan;
         let writes = !brokers.are_read_only();
-        let expiry = warnings::expiry(plan, backup, crate::now_ms()).filter(|_| writes);
-        if let Some(expiry) = expiry.as_ref().filter(|_| !restore.accepts_expiry) {
-            return Err(Fault::new(FaultKind::Conflict, format!("nothing has changed: {expiry}")));
-        }
         if writes {
             self.transfer = Transfer::plan(store, plan, backup, (own, &brokers.cluster_id), progress).await?;
         }
@@ -309,8 +304,8 @@ impl Survey {
             losses::missing_segments(store, inventory, (plan, target), progress).await?;
         let backup_ms = expected.backup.as_ref().and_then(|it| it.offsets_time_ms.max(Some(it.time_ms)));
         let may_be_shared = writes && backup.is_none_or(|backup| backup.points.is_empty());
-        expected.warnings = warnings::of(plan, selection, backup_ms, may_be_shared);
-        expected.warnings.extend(expiry.into_iter().chain(brokers.other_store(&store.layout)));
+        expected.warnings = warnings::of(plan, backup_ms, may_be_shared);
+        expected.warnings.extend(brokers.other_store(&store.layout));
         expected.warnings.extend(deleted_since.iter().map(|name| {
             format!("{name} was deleted after its restore, and is left out; --topic restores it again")
         }));

@@ -79,6 +79,11 @@ impl Brokers {
         all.next()?.filter(|first| all.all(|other| other == Some(*first)))
     }
 
+    /// The first broker that does not know a setting.
+    pub fn without(&self, name: &str) -> Option<i32> {
+        self.by_id.iter().find(|(_, settings)| !settings.contains_key(name)).map(|(id, _)| *id)
+    }
+
     /// The first broker that lacks this value of a setting, and its own value.
     pub fn with_other_value(&self, name: &str, value: &str) -> Option<(i32, Option<&str>)> {
         let mut all = self.by_id.iter().map(|(id, settings)| (*id, settings.get(name).map(String::as_str)));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use klamm_client_core::admin::configs::{Resource, ResourceType, describe_configs};
 use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
 use klamm_client_core::{Cluster, ErrorCode};
+use klamm_recovery::topic_settings::RETENTION_HOLD;
 use klamm_remote::restore::{Action, Plan, PlannedTopic};
 use klamm_wire::create_topics::RestoredTopic;
 
@@ -62,6 +63,7 @@ pub async fn check_fillable(
     let has_records = partitions.iter().any(|it| it.name.id.topic_id == topic.key.id && it.appends_from > 0);
     let is_different = |(name, value): (&String, &String)| {
         name != CLEANUP_POLICY
+            && name != RETENTION_HOLD
             && !settings.iter().any(|it| it.name == *name && it.value.as_ref() == Some(value))
     };
     let obstacle = if has_records {

@@ -1,10 +1,12 @@
 //! What the user must know before a restore, and after it.
 
-use klamm_remote::Retention;
+use klamm_base::TopicIdPartition;
 use klamm_remote::backup::REFRESH_MS;
+use klamm_remote::backup::journal::Journal;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog, Unusable};
 
 use super::backup::Backup;
+use super::saved_logs::SavedLog;
 use crate::configs::{MIN_INSYNC, too_few_replicas};
 use crate::units::time_text;
 
@@ -15,7 +17,7 @@ const NAMES_MAX: usize = 5;
 
 /// `backup_ms` is the time of the newest object of the backup. `may_be_shared`: the old cluster is not known to respect
 /// a transfer, and the new one writes to the store.
-pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, may_be_shared: bool) -> Vec<String> {
+pub fn of(plan: &Plan, backup_ms: Option<i64>, may_be_shared: bool) -> Vec<String> {
     let now_ms = crate::now_ms();
     let restored =
         Vec::from_iter(plan.topics.iter().filter(|topic| topic.action == Action::Restore && !topic.is_copy));
@@ -30,10 +32,9 @@ pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, may_be_sha
              local.retention.ms, and add any partitions after the last one that has segments"
         )
     }));
-    warnings.extend(
-        named(&|topic| topic.action == Action::Resume && selection.has_unlimited_retention)
-            .map(|names| format!("--unlimited-retention does not change existing topics: {names}")),
-    );
+    warnings.extend(named(&|topic| topic.is_copy && topic.logs.iter().any(|log| log.has_torn_gap)).map(|names| {
+        format!("a missing segment of {names} may have ended a transaction, so all records are copied, and it is aborted there")
+    }));
     warnings.extend(named(&|topic| topic.action == Action::CreateEmpty).map(|names| {
         format!("{names} had no tiered storage and no backup: records and group offsets are lost, and offsets begin at 0")
     }));
@@ -48,18 +49,14 @@ pub fn of(plan: &Plan, selection: &Selection, backup_ms: Option<i64>, may_be_sha
     warnings
 }
 
-/// Names the topics of which retention would delete restored segments.
-pub fn expiry(plan: &Plan, backup: Option<&Backup>, now_ms: i64) -> Option<String> {
-    let expires = |topic: &PlannedTopic| {
-        has_expired(topic, backup, now_ms)
-            || backup.is_some_and(|backup| has_expired_copy(topic, backup, now_ms))
+/// Warns of an option that has no effect on topics which no run of the restore has created.
+pub fn of_existing(plan: &Plan, selection: &Selection, journal: &Journal) -> Option<String> {
+    let is_restored = |topic: &PlannedTopic| {
+        journal.begun.contains(&topic.journal_id) || journal.finished.contains(&topic.journal_id)
     };
-    names(plan.topics.iter().filter(|topic| topic.action == Action::Restore && !topic.is_copy && expires(topic))).map(|names| {
-        format!(
-            "retention deletes segments of {names} at once, also from the store; --unlimited-retention prevents that, \
-             and --allow-expiry accepts it"
-        )
-    })
+    let existing = plan.topics.iter().filter(|topic| topic.action == Action::Resume && !is_restored(topic));
+    let names = names(existing).filter(|_| selection.has_unlimited_retention)?;
+    Some(format!("--unlimited-retention does not change existing topics: {names}"))
 }
 
 /// Warns if the restored state is much older than the user may expect.
@@ -70,6 +67,17 @@ pub fn of_time(backup: &Backup, selection: &Selection) -> Vec<String> {
     {
         let time = time_text(last.time_ms / 1000 * 1000);
         warnings.push(format!("the last round of the backup {} before that time was at {time}", backup.id));
+    }
+    let is_unfinished = |(id, log): &(&TopicIdPartition, &SavedLog)| {
+        backup.undeleted.contains_key(&id.topic_id) && !log.head.is_final && selection.at_ms.is_none()
+    };
+    if let Some((id, SavedLog { head, .. })) = backup.logs.iter().find(is_unfinished) {
+        warnings.push(format!(
+            "{}-{} was not saved after its deletion, so it may have had records after offset {}",
+            head.topic.name,
+            id.partition,
+            head.end - 1
+        ));
     }
     if !backup.undeleted.is_empty() && selection.topics.len() != 1 {
         let text = "all groups continue from before the deletion of the topic of --topic-id; restore it separately to avoid that";
@@ -100,29 +108,6 @@ fn old_cluster(written_ms: Option<i64>, now_ms: i64) -> Option<String> {
         "the old cluster may still be running ({evidence}); it must never run with this store again, because Kafka and \
          earlier releases delete segments that another cluster owns"
     ))
-}
-
-fn has_expired(topic: &PlannedTopic, backup: Option<&Backup>, now_ms: i64) -> bool {
-    let Retention { ms, bytes } = topic.retention;
-    topic.logs.iter().any(|log| {
-        // The store keeps segments for the window that are no longer part of the log.
-        let start =
-            backup.and_then(|it| it.logs.get(&log.partition.id)).map_or(0, |saved| saved.head.log_start);
-        let segments = Vec::from_iter(log.segments.iter().filter(|it| it.end > start));
-        let size: i64 = segments.iter().skip(1).map(|it| i64::from(it.size)).sum();
-        let is_too_large = bytes >= 0 && !segments.is_empty() && size >= bytes;
-        is_too_large || (ms >= 0 && segments.iter().any(|it| now_ms.saturating_sub(it.max_timestamp) > ms))
-    })
-}
-
-/// Whether the backup has records of a partition that were all saved before the time that the topic keeps.
-fn has_expired_copy(topic: &PlannedTopic, backup: &Backup, now_ms: i64) -> bool {
-    let deletes = topic.settings.get("cleanup.policy").is_none_or(|policies| policies.contains("delete"));
-    let logs = (0..topic.partitions).filter_map(|index| backup.logs.get(&topic.key.partition(index).id));
-    let mut heads = logs.map(|log| &log.head).filter(|head| head.chunks.start < head.end);
-    deletes
-        && topic.retention.ms >= 0
-        && heads.any(|head| now_ms.saturating_sub(head.time_ms) > topic.retention.ms)
 }
 
 fn few_replicas(topic: &PlannedTopic) -> Option<String> {

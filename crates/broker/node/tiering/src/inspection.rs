@@ -49,7 +49,24 @@ fn not_copied(partition: &Partition) -> Option<Failure> {
     Some(Failure::new(subject, cause, remedy).after_ms(UPLOAD_MINUTES_MAX * 60_000))
 }
 
-pub fn backup(replicas: &LocalReplicas) -> Option<Failure> {
+pub fn backup(replicas: &LocalReplicas) -> Vec<Failure> {
+    lack_of_progress(replicas).into_iter().chain(unsaved_topics(replicas)).collect()
+}
+
+fn unsaved_topics(replicas: &LocalReplicas) -> Option<Failure> {
+    let names = replicas.remote()?.backup.lock().unsaved_topics.clone()?;
+    let cause = format!(
+        "the backup lacks the records of {names}, because it saves only tiered and compacted topics by default"
+    );
+    let failure = Failure::new(
+        "ordinary topics",
+        cause,
+        "To save them, set klamm.remote.backup.topics=all on the brokers.",
+    );
+    Some(failure.at_level(Level::Notice))
+}
+
+fn lack_of_progress(replicas: &LocalReplicas) -> Option<Failure> {
     let Some(storage) = replicas.remote() else { return without_store(&replicas.common) };
     let settings = storage.settings();
     let interval_ms = settings.backup_interval_ms;

@@ -10,7 +10,7 @@
 //! What a task writes to `__remote_log_metadata` counts only when it has read it back.
 //!
 //! * `task` – the rounds of a replica; `sweep` – finishes deletions of topics; `backup` – saves what no segment has
-//! * `copy`, `delete`, `bootstrap` – the steps; `ownership` – whether this cluster may take them
+//! * `copy`, `delete`, `bootstrap` – the steps; `ownership` – whether this cluster may take them; `probe` – finds missing objects
 //! * `metadata_topic` – reads and writes `__remote_log_metadata`; `snapshots` – keeps what was read across restarts
 //! * [`inspection`], [`metrics`] – failures and counters for the operator
 
@@ -23,6 +23,7 @@ pub mod inspection;
 mod metadata_topic;
 pub mod metrics;
 mod ownership;
+mod probe;
 mod snapshots;
 mod sweep;
 mod task;
@@ -41,6 +42,7 @@ pub fn start(replicas: &Arc<LocalReplicas>, coordinators: &Arc<Coordinators>) {
     if let Some(storage) = replicas.remote() {
         let tasks = &replicas.common.host.tiering_tasks;
         tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
+        tasks.spawn(Box::pin(probe::run(replicas.clone())));
         if storage.settings().backup_interval_ms > 0 && !storage.settings().is_read_only {
             tasks.spawn(Box::pin(backup::run(replicas.clone(), coordinators.clone(), storage.clone())));
         }

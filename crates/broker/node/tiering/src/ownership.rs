@@ -1,5 +1,7 @@
 //! Checks that this cluster may change the objects of a topic; see [`klamm_remote::backup::owner`].
 
+use std::sync::atomic::Ordering;
+
 use klamm_base::Uuid;
 use klamm_node_data::LocalReplicas;
 use klamm_node_data::partitions::remote::RemoteStorage;
@@ -14,6 +16,7 @@ pub async fn check(
     storage: &RemoteStorage,
     topic_id: Uuid,
 ) -> Result<bool, RemoteFault> {
+    check_twin(storage)?;
     let common = &replicas.common;
     let found = Owner::of(&storage.layout, topic_id, |request| storage.store.call(request)).await?;
     let own_id = metadata_topic::topic(common).map(|(id, _)| id);
@@ -21,4 +24,9 @@ pub async fn check(
         Some(owner) if !owner.is(own_id, &common.cluster_id) => Err(RemoteFault::OtherOwner(owner)),
         found => Ok(found.is_some()),
     }
+}
+
+/// Fails if this broker is a copy of one that is running.
+pub fn check_twin(storage: &RemoteStorage) -> Result<(), RemoteFault> {
+    if storage.has_twin.load(Ordering::Relaxed) { Err(RemoteFault::Twin) } else { Ok(()) }
 }

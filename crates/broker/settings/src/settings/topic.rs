@@ -191,6 +191,8 @@ pub struct TopicConfig {
     pub flush_ms: i64,
     pub follower_throttled: ThrottledReplicas,
     pub index_interval_bytes: i32,
+    /// `klamm.retention.hold`: `retention_ms` and `retention_bytes` delete nothing.
+    pub is_retention_held: bool,
     pub leader_throttled: ThrottledReplicas,
     pub link: LinkRole,
     pub max_compaction_lag_ms: i64,
@@ -306,6 +308,7 @@ impl TopicConfig {
             flush_ms: values.long("flush.ms"),
             follower_throttled: throttled(values.of("follower.replication.throttled.replicas")),
             index_interval_bytes: values.int("index.interval.bytes"),
+            is_retention_held: values.boolean("klamm.retention.hold"),
             leader_throttled: throttled(values.of("leader.replication.throttled.replicas")),
             link: LinkRole::from_values(values),
             max_compaction_lag_ms: values.long("max.compaction.lag.ms"),

@@ -36,6 +36,9 @@ pub(super) const ROWS: &[Definition] = &[
     string("klamm.durability", "os").one_of(DURABILITY).cluster().works(
         "When records are acknowledged: `os` from the page cache, `commit` once they are on disk.",
     ),
+    boolean("klamm.retention.hold", false)
+        .cluster()
+        .works("Whether retention deletes nothing for now, as is needed on restored disks."),
     long("klamm.log.cleaner.replica.wait.max.ms", 604_800_000).at_least(0).cluster().works(
         "Maximum time after delete.retention.ms for which tombstones and markers wait for an absent replica.",
     ),

@@ -156,6 +156,10 @@ pub(super) const ROWS: &[Definition] = &[
         .from(&[as_is("klamm.durability")])
         .internal()
         .works("When records are acknowledged: `os` from the page cache, `commit` once they are on disk."),
+    boolean("klamm.retention.hold", false)
+        .from(&[as_is("klamm.retention.hold")])
+        .internal()
+        .works("Whether retention.ms and retention.bytes delete nothing for now. `klamm restore` sets it."),
     null("klamm.link", Kind::String)
         .internal()
         .works("The link that copies the topic, and is its only writer. Only the controller sets it."),

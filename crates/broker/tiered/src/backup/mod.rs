@@ -10,7 +10,7 @@
 //! {prefix}klamm-backup/{id}/hold.json                      [`hold`]: the cluster is older than its backup
 //! {prefix}klamm-backup/{id}/history/                       [`window`]: earlier versions of topics, settings, points and cuts
 //! {prefix}klamm-backup/{id}/erasures.json                  [`erasures`]: topics whose earlier states were removed
-//! {prefix}klamm-backup/{id}/broker-{broker}.json           [`writer`]: the key that a broker uses
+//! {prefix}klamm-backup/{id}/broker-{broker}.json           [`writer`]: the key that a broker uses, and its lease
 //! {prefix}klamm-records/{id}/{topic id}/{partition}/       [`log`]: the records that no segment has
 //! {prefix}klamm-records/{id}/packs/                        [`pack`]: the newest records of many partitions together
 //! {prefix}klamm-backup/{id}/offsets-{partition}.json       `offsets`: as releases without points wrote them; they are only read

@@ -331,11 +331,16 @@ fn a_hold_keeps_its_bytes_and_lasts_unless_it_is_released() {
 
 #[test]
 fn erasures_and_the_key_of_a_broker_keep_their_bytes() {
-    let (erasures, writer) = (Erasures([(Uuid::ONE, 6)].into()), Writer { key_id: Some(u64::MAX) });
+    let (erasures, writer) =
+        (Erasures([(Uuid::ONE, 6)].into()), Writer { key_id: Some(u64::MAX), ..Writer::default() });
     assert_eq!(erasures.encode().into_object(TIME_MS), recorded("erasures.json"));
     assert_eq!(Erasures::decode(&recorded("erasures.json")), Ok(erasures));
     assert_eq!(writer.encode().into_object(TIME_MS), recorded("broker.json"));
-    assert_eq!(Writer::decode(&recorded("broker.json")), Ok(writer));
+    assert_eq!(Writer::decode(&recorded("broker.json")), Ok((writer, TIME_MS)));
+    let with_lease = r#"{"content":{"interval_ms":5,"key_id":null,"process":"AAAAAAAAAAAAAAAAAAAAAQ"},"time_ms":7,"version":1}"#;
+    let writer = Writer { key_id: None, process: Some(Uuid::ONE), interval_ms: Some(5) };
+    assert_eq!(Writer::decode(with_lease.as_bytes()), Ok((writer, 7)));
+    assert_eq!(Writer::decode(&writer.encode().into_object(7)), Ok((writer, 7)));
 }
 
 /// Only reading is compared, because another release of Zstandard may write other bytes.

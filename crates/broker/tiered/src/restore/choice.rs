@@ -15,6 +15,8 @@ pub struct Selection {
     pub replication_factor: Option<i16>,
     /// Topics with records get unlimited retention, whatever the backup has.
     pub has_unlimited_retention: bool,
+    /// Retention deletes no restored records until the operator releases them.
+    pub holds_retention: bool,
     /// The topics come back as the store had them at this time.
     pub at_ms: Option<i64>,
     /// The only topic gets this name.

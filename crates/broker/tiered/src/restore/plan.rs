@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_base::Uuid;
 use klamm_log::Retention;
+use klamm_recovery::topic_settings::RETENTION_HOLD;
 
 use super::choice::{Conflict, LeftOut, Selection};
 use super::forks::EPOCH_MARGIN;
@@ -236,6 +237,9 @@ impl Planner<'_> {
         self.selection.new_name.is_some()
             || (self.selection.at_ms.is_some() && !self.is_read_only)
             || is_being_deleted
+            || (!self.is_read_only
+                && !self.target.has(key)
+                && self.logs_of(key).iter().any(|log| log.has_torn_gap))
     }
 
     /// Why a topic is not restored, whatever other ids its name has.
@@ -336,11 +340,18 @@ impl Planner<'_> {
             Some(topic) if !must_be_unlimited => topic.retention,
             _ => Retention::UNLIMITED,
         };
+        let mut settings = self.settings(saved, retention, is_tiered);
+        let deletes = settings.get("cleanup.policy").is_none_or(|policies| policies.contains("delete"));
+        // A topic that exists keeps its own retention.
+        let is_limited = retention != Retention::UNLIMITED || action == Action::Fill;
+        if self.selection.holds_retention && has_records && deletes && is_limited {
+            settings.insert(RETENTION_HOLD.to_owned(), "true".to_owned());
+        }
         let topic = PlannedTopic {
             partitions,
             replication_factor,
             leader_epoch: highest_epoch(saved, &logs).saturating_add(EPOCH_MARGIN),
-            settings: self.settings(saved, retention, is_tiered),
+            settings,
             has_backup: saved.is_some(),
             was_linked: saved.is_some_and(|topic| topic.settings.contains_key(LINKS[0])),
             unnamed_segments: if action == Action::Resume { self.count_unnamed(&key) } else { 0 },
@@ -367,6 +378,7 @@ impl Planner<'_> {
     ) -> BTreeMap<String, String> {
         let mut settings = saved.map(|topic| topic.settings.clone()).unwrap_or_default();
         settings.retain(|name, _| !THROTTLES.contains(&name.as_str()) && !LINKS.contains(&name.as_str()));
+        settings.remove(RETENTION_HOLD);
         if is_tiered {
             settings.insert("remote.storage.enable".to_owned(), "true".to_owned());
         }

@@ -46,7 +46,7 @@ pub const CRATES: &[Entry] = &[
     pure("coordinator", "base java wire-derive wire config settings recovery"),
     pure("log", "system base java records"),
     // The controller's crate has the records of `__remote_log_metadata`, and `log` the formats of indexes.
-    pure("remote", "base records config settings metadata log store-requests"),
+    pure("remote", "base records config settings metadata log recovery store-requests"),
     // The parts of a node (ADR 0030). Queues, links, tiering and administration do not know each other.
     pure(
         "node-host",

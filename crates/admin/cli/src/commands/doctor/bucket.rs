@@ -48,7 +48,6 @@ async fn dry_run(flags: &StoreFlags, only: Option<&str>, cluster: &Cluster) -> R
         cuts: false,
         takes_over: false,
         discards_rest: false,
-        accepts_expiry: true,
         checks_members: false,
     };
     let progress = |_: &str, _: usize, _: Option<usize>| ();

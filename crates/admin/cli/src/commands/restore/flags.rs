@@ -98,7 +98,7 @@ pub struct Flags {
     /// Set retention.ms and retention.bytes of restored topics to -1, so that nothing expires
     #[arg(long)]
     unlimited_retention: bool,
-    /// With --yes: accept that retention deletes restored segments at once
+    /// Let retention delete restored records at once, and not only after `klamm backup release`
     #[arg(long, conflicts_with = "unlimited_retention")]
     allow_expiry: bool,
     /// The backup to use, if the store has those of several clusters
@@ -157,6 +157,7 @@ impl Flags {
             ids: self.topic_id.clone(),
             replication_factor: if self.read_only { Some(1) } else { self.replication_factor },
             has_unlimited_retention: self.unlimited_retention || self.read_only,
+            holds_retention: !self.allow_expiry && !self.read_only,
         };
         let default = if self.no_backup { BackupChoice::None } else { BackupChoice::Only };
         let (properties, secrets) = self.store.properties()?;
@@ -171,7 +172,6 @@ impl Flags {
             backup: self.backup.map_or(default, BackupChoice::Id),
             skips_acls: self.skip_acls || self.read_only,
             checks_members: true,
-            accepts_expiry: self.allow_expiry || self.change.dry_run || !self.change.yes,
         };
         Ok((restore, properties))
     }

@@ -23,6 +23,10 @@ pub fn describe(page: &mut Page, restored: &Restored) {
             fault.remedy.as_ref().map(|it| format!(". {it}")).unwrap_or_default()
         ));
     }
+    if !restored.held_topics.is_empty() {
+        let topics = count(restored.held_topics.len(), "topic");
+        page.note(format_args!("retention deletes nothing in {topics} until you run `klamm backup release`"));
+    }
     if restored.lacks_records {
         page.warn("the store lacks records; LOST SINCE and GAPS show which");
     }
@@ -221,7 +225,7 @@ fn summary(page: &mut Page, restored: &Restored) {
         };
     }
     if restored.topics.iter().flat_map(|topic| &topic.partitions).any(|it| it.aborted_transactions > 0) {
-        text += " Transactions that are open at the last offset are aborted, even if the old cluster had committed them later.";
+        text += " Transactions that are open at a gap or at the last offset are aborted, even if the old cluster had committed them later.";
     }
     page.gap().paragraph(&text);
 }

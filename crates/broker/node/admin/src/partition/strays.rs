@@ -74,7 +74,7 @@ fn examine(
 fn is_expired(replicas: &ReplicaManager, image: &MetadataImage, topic: &str, log: &StrayLog) -> bool {
     let config = replicas.common.topic_config(image, topic);
     let age_ms = replicas.common.now().wall_ms.saturating_sub(log.max_timestamp);
-    let has_time_limit = config.cleanup_delete && config.retention_ms >= 0;
+    let has_time_limit = config.cleanup_delete && config.retention_ms >= 0 && !config.is_retention_held;
     has_time_limit && log.max_timestamp >= 0 && age_ms > config.retention_ms
 }
 

@@ -39,6 +39,12 @@ pub enum RemoteEvent {
         partition: RemotePartition,
         offsets: Range<i64>,
     },
+    /// The catalogue names a segment with these offsets, and the store lacks this object of it.
+    MissingSegment {
+        partition: RemotePartition,
+        offsets: Range<i64>,
+        location: String,
+    },
     /// The brokers' default asks for compaction of a tiered topic.
     NotCompacted {
         topic: Arc<str>,
@@ -87,6 +93,8 @@ pub enum RemoteFault {
     Log(LogFault),
     /// Another cluster owns the topic's objects.
     OtherOwner(Owner),
+    /// Another process of the same cluster writes to the store with this broker's id.
+    Twin,
     /// The backup has these offsets after the end of the log.
     BehindBackup(Range<i64>),
     /// The backup is encrypted, and this broker has no key.
@@ -115,8 +123,14 @@ pub enum RemoteFault {
 pub enum BackupEvent {
     /// Topics, settings or group offsets are not saved.
     Failed(RemoteFault),
-    /// The log has other records than its copy in the backup, which ends at `end` and is replaced.
-    Diverged { partition: RemotePartition, end: i64 },
+    /// The log has other records than its copy in the backup, which ends at `end` and is replaced after `time_ms`.
+    Diverged { partition: RemotePartition, end: i64, time_ms: i64 },
+    /// The last records of a deleted topic are not saved.
+    NoFinalHead { partition: RemotePartition, fault: RemoteFault },
+    /// The index of a pack cannot be read.
+    DamagedPack(StoreFault),
+    /// This broker does not find what that one writes to the store.
+    NotShared { broker_id: i32 },
     /// The records of a topic are not saved, because they may have passwords and there is no key.
     Withheld { topic: Arc<str> },
     /// This broker has another `klamm.remote.backup.secret`, or only one of the two has any.
@@ -132,6 +146,7 @@ impl RemoteFault {
             RemoteFault::Store(_)
             | RemoteFault::Log(_)
             | RemoteFault::OtherOwner(_)
+            | RemoteFault::Twin
             | RemoteFault::BehindBackup(_)
             | RemoteFault::NoSecret
             | RemoteFault::Held
@@ -165,7 +180,9 @@ impl RemoteEvent {
             E::Backup(BackupEvent::Failed(_)) | E::Failed { fault: RemoteFault::OtherOwner(_), .. } => {
                 Severity::Error
             }
-            E::Gap { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => Severity::Error,
+            E::Gap { .. } | E::MissingSegment { .. } | E::UnreadableEvent { .. } | E::LostEvents { .. } => {
+                Severity::Error
+            }
             E::Failed { .. }
             | E::TooManyFailures
             | E::Backup(_)
@@ -207,6 +224,12 @@ impl fmt::Display for RemoteEvent {
                  there; to give up all records before offset {}, run kafka-delete-records",
                 text(offsets),
                 offsets.end
+            ),
+            RemoteEvent::MissingSegment { partition, offsets, location } => write!(
+                f,
+                "the store lacks {location} with {} of {partition}; if the store's URL has changed, change it back or copy \
+                 the objects, and otherwise restore the object or give up its records with kafka-delete-records",
+                text(offsets)
             ),
             RemoteEvent::Bootstrapped { partition, offsets, is_leader: false } => {
                 write!(
@@ -273,10 +296,25 @@ impl fmt::Display for BackupEvent {
                     "cannot update the backup in remote storage, so `klamm restore` would use an older one: {fault}"
                 )
             }
-            BackupEvent::Diverged { partition, end } => write!(
+            BackupEvent::Diverged { partition, end, time_ms } => write!(
                 f,
                 "{partition} does not continue its backup, which ends at offset {end}, as after an unclean election or \
-                 on restored disks; the backup is replaced, and `klamm restore --at` has the old one during its window"
+                 on restored disks; the backup is replaced, and during its window, `klamm restore --topic {} --at {time_ms} \
+                 --as NAME` brings back the lost records",
+                partition.topic
+            ),
+            BackupEvent::NoFinalHead { partition, fault } => write!(
+                f,
+                "cannot save the last records of {partition}, whose topic is deleted, so undoing that would lack them: {fault}"
+            ),
+            BackupEvent::DamagedPack(fault) => write!(
+                f,
+                "{fault}; leaders save its records again, but a restore to an earlier time may lack them"
+            ),
+            BackupEvent::NotShared { broker_id } => write!(
+                f,
+                "this broker's store lacks the list of topics that broker {broker_id} saves; unless that broker reports a \
+                 failure too, the two do not share their store, so give all brokers the same bucket or network directory"
             ),
             BackupEvent::OtherSecret { broker_id } => write!(
                 f,
@@ -305,6 +343,10 @@ impl fmt::Display for RemoteFault {
                 f,
                 "the topic's objects belong to the cluster {cluster_id} with the backup {id}, so this cluster adds and \
                  deletes none; stop one of the two, and if this one is to continue, run `klamm restore` in it"
+            ),
+            RemoteFault::Twin => f.write_str(
+                "another process writes to the store as this broker, as when a copy of the disks is started, so this one \
+                 only reads; give the copy klamm.remote.storage.read.only=true, and restart this broker if it is the original",
             ),
             RemoteFault::BehindBackup(Range { start, end }) => write!(
                 f,

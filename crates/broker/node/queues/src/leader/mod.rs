@@ -59,7 +59,8 @@ fn partition_of(queues: &Queues, share: &LeaderShare) -> Result<Arc<Partition>, 
 /// `None` if the topic of a partition does not delete records by their age.
 fn retention_ms(partition: &Partition) -> Option<i64> {
     let topic = partition.config();
-    (topic.cleanup_delete && topic.retention_ms >= 0).then_some(topic.retention_ms)
+    (topic.cleanup_delete && topic.retention_ms >= 0 && !topic.is_retention_held)
+        .then_some(topic.retention_ms)
 }
 
 /// Whether a topic with these settings allows dead letters.

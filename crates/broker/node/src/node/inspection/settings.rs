@@ -1,13 +1,15 @@
-//! Settings that do not have the effect for which an operator has set them.
+//! Settings that do not have the effect for which an operator has set them, or that must not be forgotten.
 
 use std::collections::BTreeMap;
 
+use klamm_metadata::image::TopicImage;
 use klamm_metadata::{Counted, NotApplied, not_applied};
 use klamm_node_host::Common;
 use klamm_node_host::health::{Failure, Level, sentence};
 use klamm_settings::{InternalTopic, Settings, SettingsFault, table};
 
 const MINIMUM: &str = "min.insync.replicas";
+const HOLD: &str = "klamm.retention.hold";
 /// Maximum number of topics that a failure names.
 const NAMED_MAX: usize = 5;
 
@@ -79,6 +81,72 @@ fn is_name(text: &str) -> bool {
 }
 
 pub fn of_topics(common: &Common) -> Vec<Failure> {
+    let mut failures = of_replicas(common);
+    failures.extend(held_retention(common).into_iter().chain(losing_catalogue(common)));
+    failures
+}
+
+/// Only the leader of its first partition reports a topic.
+fn is_reported(topic: &TopicImage, common: &Common) -> bool {
+    topic.partition(0).is_some_and(|it| it.leader == common.node_id)
+}
+
+fn counted(names: &[&str]) -> Counted {
+    Counted {
+        count: names.len(),
+        first: names.iter().take(NAMED_MAX).map(|name| (*name).to_owned()).collect(),
+    }
+}
+
+fn held_retention(common: &Common) -> Option<Failure> {
+    if common.settings().topic_defaults.is_retention_held {
+        let cause = format!("retention deletes nothing, because the broker has {HOLD}=true");
+        return Some(
+            Failure::new(HOLD, cause, "Remove this setting once old records may expire.")
+                .at_level(Level::Notice),
+        );
+    }
+    let image = common.image.get();
+    let is_held = |topic: &TopicImage| {
+        image
+            .configs
+            .topic(&topic.name)
+            .get(HOLD)
+            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    };
+    let topics = image.topics.iter().filter(|topic| is_reported(topic, common) && is_held(topic));
+    let names = Vec::from_iter(topics.map(|topic| &*topic.name));
+    (!names.is_empty()).then(|| {
+        let cause = format!("{HOLD} keeps retention from deleting records of {}", counted(&names));
+        let remedy = "Run `klamm backup release` once the restored records may expire.";
+        Failure::new(HOLD, cause, remedy).at_level(Level::Notice)
+    })
+}
+
+/// Remote segments are known only from the records of one topic.
+fn losing_catalogue(common: &Common) -> Option<Failure> {
+    let settings = common.settings();
+    let image = common.image.get();
+    let name = settings.internal_topics.remote_log_metadata.name;
+    image.topic(name).filter(|topic| is_reported(topic, common))?;
+    let config = common.topic_config(&image, name);
+    let is_limited = |limit: i64| config.cleanup_delete && (0..i64::MAX).contains(&limit);
+    let rules = [
+        (is_limited(config.retention_ms), "retention.ms=-1"),
+        (is_limited(config.retention_bytes), "retention.bytes=-1"),
+        (config.cleanup_compact, "cleanup.policy=delete"),
+        (config.unclean_leader_election_enable, "unclean.leader.election.enable=false"),
+    ];
+    let changes =
+        Vec::from_iter(rules.into_iter().filter(|(is_needed, _)| *is_needed).map(|(_, change)| change));
+    (!changes.is_empty()).then(|| {
+        let cause = format!("the settings of {name} let it lose or refuse records, without which remote segments cannot be read");
+        let remedy = format!("Run `klamm config set topic {name} {}`.", changes.join(" "));
+        Failure::new(format!("the settings of {name}"), cause, remedy)
+    })
+}
+
+fn of_replicas(common: &Common) -> Vec<Failure> {
     let settings = common.settings();
     let image = common.image.get();
     // With one broker, no topic can have more replicas.
@@ -86,9 +154,7 @@ pub fn of_topics(common: &Common) -> Vec<Failure> {
     if brokers < 2 {
         return Vec::new();
     }
-    // Only the leader of its first partition reports a topic.
-    let topics =
-        image.topics.iter().filter(|topic| topic.partition(0).is_some_and(|it| it.leader == common.node_id));
+    let topics = image.topics.iter().filter(|topic| is_reported(topic, common));
     let schemas = schemas_topic(&settings);
     let mut failures = Vec::new();
     let mut below_minimum: BTreeMap<Level, Vec<&str>> = BTreeMap::new();
@@ -119,10 +185,7 @@ pub fn of_topics(common: &Common) -> Vec<Failure> {
 }
 
 fn too_few_replicas(level: Level, names: &[&str]) -> Failure {
-    let topics = Counted {
-        count: names.len(),
-        first: names.iter().take(NAMED_MAX).map(|name| (*name).to_owned()).collect(),
-    };
+    let topics = counted(names);
     let subject =
         format!("the {} {MINIMUM} of topics", if level == Level::Notice { "inherited" } else { "own" });
     let cause = format!(

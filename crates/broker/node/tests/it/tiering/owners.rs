@@ -2,6 +2,7 @@
 
 use klamm_base::Uuid;
 use klamm_remote::backup::owner::Owner;
+use klamm_remote::backup::writer::Writer;
 use klamm_remote::{Layout, StoreRequest};
 use klamm_sim::Client;
 use klamm_sim::calls::delete_topic;
@@ -66,4 +67,53 @@ fn a_former_owner_changes_no_segment_after_a_transfer() {
         node.sim.store.objects.insert(key, content.next_part(1_000).unwrap().to_vec().into());
         check_changes_nothing(&mut node, &written, delete);
     }
+}
+
+/// Both processes work with the same objects, one after the other.
+fn pass_together(nodes: [&mut Tiered; 2], seconds: i64) {
+    let [first, second] = nodes;
+    for _ in 0..seconds {
+        first.pass(1_000);
+        second.sim.store.objects = std::mem::take(&mut first.sim.store.objects);
+        second.pass(1_000);
+        first.sim.store.objects = std::mem::take(&mut second.sim.store.objects);
+    }
+}
+
+#[test]
+fn a_copy_of_the_disks_only_reads_while_the_original_runs() {
+    for delete in DELETIONS {
+        let (mut original, written) =
+            Tiered::with_remote_records(&[URL, BACKUP, ("klamm.remote.backup.window.ms", "0")]);
+        let mut sim = original.sim.another_process();
+        sim.machine.disk = original.sim.machine.disk.fork();
+        sim.store.objects = original.sim.store.objects.clone();
+        sim.start().unwrap_or_else(|fault| panic!("{fault}"));
+        let mut copy = Tiered { client: Client::new(&sim), sim };
+        pass_together([&mut original, &mut copy], 6);
+        assert!(copy.log().contains("another process writes to the store as this broker"));
+        assert!(!original.log().contains("another process"));
+
+        // It does not take over while the original is down for some minutes.
+        copy.sim.store.objects = original.sim.store.objects.clone();
+        copy.pass(300_000);
+        check_changes_nothing(&mut copy, &written, delete);
+        assert!(copy.sim.store.objects == original.sim.store.objects);
+    }
+}
+
+#[test]
+fn a_restart_is_not_taken_for_a_copy() {
+    let (mut node, _) = Tiered::with_remote_records(&[URL, BACKUP]);
+    let lease = |node: &Tiered| {
+        let (_, object) =
+            node.sim.store.objects.iter().find(|(key, _)| key.ends_with("broker-1.json")).unwrap();
+        Writer::decode(object).unwrap().0.process
+    };
+    let before = lease(&node);
+    node.sim.stop();
+    node.start();
+    node.pass(TIERING_MS);
+    assert_ne!(lease(&node), before);
+    assert!(!node.log().contains("another process"));
 }

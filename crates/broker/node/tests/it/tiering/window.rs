@@ -8,6 +8,7 @@ use klamm_remote::backup::pack;
 use klamm_sim::calls::{create_topic, delete_topic};
 use klamm_sim::requests::{batch_at, produce};
 use klamm_sim::store::{Mishap, URL};
+use klamm_wire::DescribeClusterRequest;
 
 use super::backup::ROUND_MS;
 use super::{BACKUP, GRACE_MS, TIERING_MS, Tiered};
@@ -23,6 +24,12 @@ impl Tiered {
         let batches = Vec::from_iter((0..partitions).map(|partition| (partition, batch.clone())));
         let response = self.call(9, &produce("wide", &batches));
         assert!(response.responses[0].partition_responses.iter().all(|it| it.error_code == 0));
+    }
+
+    /// Whether the health of the node has a failure with this text.
+    fn fails(&mut self, text: &str) -> bool {
+        let request = DescribeClusterRequest { klamm_health: true, ..Default::default() };
+        format!("{:?}", self.call(2, &request).klamm_health).contains(text)
     }
 
     /// For each partition, the offset up to which its newest head and the packs have all batches.
@@ -82,7 +89,7 @@ fn the_writes_of_a_round_and_the_objects_are_bounded() {
     let counts = node.sim.store.counts;
     println!("{before:?}, then {counts:?}; at most {most:?} objects in each third");
     assert_eq!(node.saved_ends(), vec![rounds + 1; partitions as usize]);
-    assert!(counts.puts - before.puts <= rounds as u64 * (10 + partitions as u64 / 80), "{counts:?}");
+    assert!(counts.puts - before.puts <= rounds as u64 * (11 + partitions as u64 / 80), "{counts:?}");
     assert!(most[2] <= most[1] * 11 / 10 + 2 * partitions as usize, "{most:?}");
 }
 
@@ -227,4 +234,57 @@ fn the_age_outlasts_a_restart_during_an_outage() {
         let report = node.sim.node().metrics(0).tiering.unwrap().backup;
         assert!(ages.contains(&report.age_ms.unwrap()), "{report:?} with {mishap:?}");
     }
+}
+
+#[test]
+fn a_store_without_the_segments_is_reported_before_anyone_reads_them() {
+    let (mut node, _) = Tiered::with_remote_records(&[URL]);
+    node.pass(60_000);
+    assert!(!node.log().contains("the store lacks"));
+    let objects = std::mem::take(&mut node.sim.store.objects);
+    node.pass(60_000);
+    assert!(node.log().contains("with offsets 0 to 5 of t-0; if the store's URL has changed"));
+    assert!(node.fails("the store lacks"));
+    node.sim.store.objects = objects;
+    node.pass(30_000);
+    assert!(!node.fails("the store lacks"));
+}
+
+#[test]
+fn a_hold_keeps_remote_segments_but_lets_the_disk_forget_them() {
+    let mut node = Tiered::new(&[URL], &[("retention.ms", "20000"), ("klamm.retention.hold", "true")]);
+    node.tier(10);
+    node.pass(60_000);
+    assert_eq!(node.starts(), (0, 20));
+    node.configure(&[("klamm.retention.hold", "false")]);
+    node.pass(TIERING_MS);
+    assert_eq!(node.starts(), (20, 20));
+}
+
+#[test]
+fn last_records_that_cannot_be_saved_are_reported_for_the_window() {
+    let mut node = Tiered::new(&[URL, BACKUP], &[("file.delete.delay.ms", "5000")]);
+    node.append(1);
+    node.pass(2 * ROUND_MS);
+    node.sim.store.faults.always = Some(Mishap::Outage);
+    delete_topic(&mut node.sim, &mut node.client, "t");
+    node.pass(30_000);
+    node.sim.store.faults.always = None;
+    node.pass(30_000);
+    assert!(node.fails("cannot save the last records of t-"));
+}
+
+#[test]
+fn a_damaged_pack_is_reported_and_its_records_are_saved_again() {
+    let mut node = wide(20, &[]);
+    node.append_to_all(20);
+    node.pass(1_000);
+    node.sim.stop();
+    let packs = Vec::from_iter(node.copy_keys(".pack").into_iter().cloned());
+    node.sim.store.objects.extend(packs.iter().map(|key| (key.clone(), "damaged".into())));
+    node.start();
+    node.pass(2 * ROUND_MS);
+    assert!(node.fails("leaders save its records again"), "{}", node.log());
+    node.sim.store.objects.retain(|key, _| !packs.contains(key));
+    assert_eq!(node.saved_ends(), [2; 20]);
 }

@@ -1,6 +1,7 @@
 //! What all steps of the backup use.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,9 +10,9 @@ use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
 use klamm_node_data::LocalReplicas;
 use klamm_node_data::partitions::Partition;
-use klamm_node_data::partitions::remote::{BackupPart, RemoteStorage};
-use klamm_node_host::events::{RemoteEvent, RemoteFault};
-use klamm_node_host::health::GRACE_MS;
+use klamm_node_data::partitions::remote::{BackupPart, RemoteStorage, failure_of};
+use klamm_node_host::events::{BackupEvent, RemoteEvent, RemoteFault};
+use klamm_node_host::health::{Function, GRACE_MS};
 use klamm_node_host::waiting::signal::Permits;
 use klamm_remote::backup::SavedTopic;
 use klamm_remote::backup::erasures::Erasures;
@@ -21,6 +22,7 @@ use klamm_remote::store::ShortLived;
 use klamm_remote::{StoreFault, StoreFaultKind, StoreRequest, backup};
 
 use super::selection::Topics;
+use crate::ownership;
 
 /// Time for which a deleted topic is remembered.
 const VANISHED_MS: i64 = 60_000;
@@ -103,6 +105,7 @@ impl Backup {
     /// Fails unless the leadership that began in this epoch lasts. A leader that has missed its replacement would
     /// overwrite newer content.
     pub fn confirm_leadership(&self, partition: &Partition, since: i32) -> Result<(), RemoteFault> {
+        ownership::check_twin(&self.storage)?;
         let leads = partition.led_since() == Some(since) && self.replicas.common.has_current_image();
         if leads { Ok(()) } else { Err(RemoteFault::Outdated) }
     }
@@ -114,6 +117,14 @@ impl Backup {
 
     pub fn report(&self, part: BackupPart, event: RemoteEvent) {
         self.storage.backup.lock().note_failure(part, event.clone());
+        self.storage.report(event);
+    }
+
+    /// Reports an event that affects restores for as long as the window has the states before it.
+    pub fn report_for_window(&self, subject: impl Display, event: BackupEvent) {
+        let event = RemoteEvent::Backup(event);
+        let lasts_ms = self.now_ms() - self.horizon_ms();
+        self.storage.health.observe(Function::Backup, failure_of(subject, &event).already_logged(), lasts_ms);
         self.storage.report(event);
     }
 

@@ -274,8 +274,12 @@ async fn open(pass: &Pass<'_>, packed: &PackedEnds, packs_mark: u64) -> Result<S
     }
     // A deleted topic that was restored has other leader epochs, which is no fault.
     if !head.is_final {
-        let event = BackupEvent::Diverged { partition: pass.partition_name(), end: head.end };
-        backup.report(BackupPart::Records(partition.id), RemoteEvent::Backup(event));
+        // The next head may be written within this millisecond.
+        let time_ms = backup.now_ms() - 1;
+        let event = BackupEvent::Diverged { partition: pass.partition_name(), end: head.end, time_ms };
+        let part = BackupPart::Records(partition.id);
+        backup.storage.backup.lock().note_failure(part, RemoteEvent::Backup(event.clone()));
+        backup.report_for_window(format!("the backup of topic {}", partition.topic), event);
     }
     Ok(copy)
 }

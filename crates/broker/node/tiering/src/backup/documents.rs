@@ -28,6 +28,8 @@ pub struct Documents {
     written: BTreeMap<&'static str, Written>,
     /// The topics that are known to have an owner.
     owned: BTreeSet<Uuid>,
+    /// The time of the last list of topics that this broker has sent.
+    pub list_ms: Option<i64>,
 }
 
 struct Written {
@@ -79,6 +81,9 @@ impl Documents {
             // A write that fails may still take effect.
             self.written.remove(name);
             let time_ms = backup.now_ms();
+            if kind == Kind::Cluster {
+                self.list_ms = Some(time_ms);
+            }
             backup.put_version(name, Version { time_ms, kind }, document.into_object(time_ms)).await?;
             self.written.insert(name, Written { led_since, checksum, at: now });
         }

@@ -7,11 +7,11 @@
 //! round, and applications repeat little after a restore.
 //!
 //! * `context` – what all steps use; `selection` – the topics, and whose records are saved
-//! * `documents` – topics and settings; `point` – group offsets and watermarks; `notices` – erasures and secrets
+//! * `documents` – topics and settings; `point` – group offsets and watermarks; `notices` – erasures, secrets and stores
 //! * `copier` – the copy of one partition; `records` – one update of it; `folder` – its objects
 //! * `succession` – whether a new leader continues it; `packed` – updates of many copies in one object; `packed_ends` – reads them
 //! * `removed` – the last records of deleted topics; `leftovers` – what has left the window
-//! * `reading` – batches of the local log; `hold` – protects a backup that is newer than the cluster
+//! * `reading` – batches of the local log; `hold` – protects a backup that is newer than the cluster; `lease` – stops a copy of it
 //! * `share_groups` – their offsets for the point; `cut` – a point that tears no transaction; `age` – outlasts a restart
 
 mod age;
@@ -21,6 +21,7 @@ mod cut;
 mod documents;
 mod folder;
 mod hold;
+mod lease;
 mod leftovers;
 mod notices;
 mod packed;
@@ -48,10 +49,11 @@ use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::pack::heads_per_round;
 use klamm_settings::remote::BackupTopics;
 
-use super::metadata_topic;
+use super::{metadata_topic, ownership};
 use context::Backup;
 use copier::{Copier, Lent, Place};
 use documents::Documents;
+use lease::Lease;
 use notices::Notices;
 use packed_ends::PackedEnds;
 pub use removed::note_removal;
@@ -66,6 +68,7 @@ struct Rounds {
     backup: Arc<Backup>,
     documents: Documents,
     notices: Notices,
+    lease: Lease,
     packed: Arc<PackedEnds>,
     /// By partition and first epoch of the leadership.
     copiers: BTreeMap<(TopicIdPartition, i32), Place>,
@@ -116,6 +119,7 @@ pub async fn run(replicas: Arc<LocalReplicas>, coordinators: Arc<Coordinators>, 
                 let packed = PackedEnds::new(backup.clone());
                 *current.lock() = Some(packed.clone());
                 rounds.insert(Rounds {
+                    lease: Lease::new(&backup),
                     backup,
                     documents: Documents::default(),
                     notices: Notices::default(),
@@ -146,6 +150,11 @@ impl Rounds {
     async fn round(&mut self, coordinators: &Arc<Coordinators>, any: &Arc<Partition>, number: i64) {
         let backup = self.backup.clone();
         let began_ms = backup.now_ms();
+        if ownership::check_twin(&backup.storage).is_err()
+            && let Err(fault) = Box::pin(self.lease.renew(&backup)).await
+        {
+            return self.note_documents(Err(fault), began_ms);
+        }
         let topics = Topics::current(&backup.replicas, any).await;
         backup.set_topics(&topics);
         let led = self.update_copiers(&topics);
@@ -153,6 +162,9 @@ impl Rounds {
         backup.storage.backup.lock().set_parts(parts.chain([BackupPart::Documents]), began_ms);
 
         let first = backup.led_partitions(METADATA_TOPIC).find(|partition| partition.id.partition == 0);
+        let is_default = backup.storage.settings().backup_topics == BackupTopics::Default;
+        backup.storage.backup.lock().unsaved_topics =
+            (is_default && first.is_some()).then(|| topics.unsaved()).flatten();
         let mut saved = Ok(());
         if first.is_some() || backup.led_partitions(GROUP_METADATA_TOPIC).next().is_some() {
             saved = point::save(&backup, coordinators, any, &topics, number).await;
@@ -165,11 +177,12 @@ impl Rounds {
         }
         // A store that fails must not delay the round twice.
         let is_reachable = !matches!(saved, Err(RemoteFault::Store(_)));
-        let notice = if is_reachable { Box::pin(self.notices.exchange(&backup)).await } else { Ok(None) };
+        let notice = if is_reachable { Box::pin(self.exchange()).await } else { Ok(None) };
         self.note_documents(saved.and(notice.clone().map(drop)), began_ms);
         if let Ok(Some(event)) = notice
             && self.failures == 0
         {
+            let event = RemoteEvent::Backup(event);
             backup.storage.backup.lock().note_incomplete(BackupPart::Documents, event.clone());
             backup.storage.report(event);
         }
@@ -184,6 +197,11 @@ impl Rounds {
         }
         pause(pause_ms).await;
         self.save_records(any, topics);
+    }
+
+    async fn exchange(&mut self) -> Result<Option<BackupEvent>, RemoteFault> {
+        self.lease.renew(&self.backup).await?;
+        self.notices.read(&self.backup, self.documents.list_ms).await
     }
 
     /// The partitions with the oldest heads get new ones. The other new records go into packs, if they are few.

@@ -1,40 +1,88 @@
-//! What a broker learns from the store in each round: the erasures, and whether another broker has another secret.
+//! What a broker learns from the store in each round: the erasures, and whether another broker has another secret or
+//! another store.
 
-use klamm_node_host::events::{BackupEvent, RemoteEvent, RemoteFault};
+use std::collections::BTreeSet;
+
+use klamm_base::Uuid;
+use klamm_metadata::mixed_cluster::is_marked;
+use klamm_node_host::events::{BackupEvent, RemoteFault};
+use klamm_node_host::health::GRACE_MS;
+use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::erasures::{ERASURES_OBJECT, Erasures};
 use klamm_remote::backup::sealing::Key;
-use klamm_remote::backup::writer::{Writer, object_name};
+use klamm_remote::backup::{CLUSTER_OBJECT, SavedCluster};
 
 use super::context::Backup;
-use super::hold;
+use super::{hold, lease};
+
+/// Number of rounds in which another broker must have saved a change of the brokers.
+const UNSHARED_ROUNDS: i64 = 3;
 
 #[derive(Default)]
 pub struct Notices {
-    has_announced_key: bool,
+    /// The processes of the brokers when this one has last found a list that another one had written.
+    confirmed: BTreeSet<Uuid>,
+    /// Number of rounds since then that have found none.
+    misses: i64,
 }
 
 impl Notices {
-    /// Returns what the operator must be told.
-    pub async fn exchange(&mut self, backup: &Backup) -> Result<Option<RemoteEvent>, RemoteFault> {
+    /// Returns what the operator must be told. `own_list_ms` is the time of the last list of topics from this broker.
+    pub async fn read(
+        &mut self,
+        backup: &Backup,
+        own_list_ms: Option<i64>,
+    ) -> Result<Option<BackupEvent>, RemoteFault> {
         if let Some(erasures) = hold::read(backup, ERASURES_OBJECT, Erasures::decode).await? {
             *backup.erasures.lock() = erasures;
         }
-        let own = Writer { key_id: backup.key.as_ref().map(Key::id) };
-        if !self.has_announced_key {
-            let key = backup.key_of(&object_name(backup.replicas.common.node_id));
-            backup.put(key, own.encode().into_object(backup.now_ms())).await?;
-            self.has_announced_key = true;
+        match self.other_store(backup, own_list_ms).await? {
+            None => other_secret(backup).await,
+            found => Ok(found),
         }
-        for broker_id in next_brokers(backup) {
-            // A broker of Kafka writes none.
-            if let Some(other) = hold::read(backup, &object_name(broker_id), Writer::decode).await? {
-                return Ok(
-                    (other != own).then_some(RemoteEvent::Backup(BackupEvent::OtherSecret { broker_id }))
-                );
-            }
-        }
-        Ok(None)
     }
+
+    /// The list of topics names the processes of all brokers. So after each start of one, the store must get a new list.
+    async fn other_store(
+        &mut self,
+        backup: &Backup,
+        own_list_ms: Option<i64>,
+    ) -> Result<Option<BackupEvent>, RemoteFault> {
+        let common = &backup.replicas.common;
+        let image = common.image.get();
+        let processes = BTreeSet::from_iter(image.cluster.brokers().map(|broker| broker.incarnation_id));
+        let leader =
+            image.topic(METADATA_TOPIC).and_then(|topic| image.cluster.broker(topic.partition(0)?.leader));
+        // A broker of Kafka saves nothing.
+        let writer = leader.filter(|leader| leader.id != common.node_id && is_marked(leader.incarnation_id));
+        let Some(broker_id) = writer.map(|writer| writer.id).filter(|_| processes != self.confirmed) else {
+            self.misses = 0;
+            return Ok(None);
+        };
+        drop(image);
+        let object = backup.get(backup.key_of(CLUSTER_OBJECT)).await?;
+        let list = object.and_then(|object| SavedCluster::decode(&object).ok());
+        let is_current = |list: &SavedCluster| processes.iter().all(|id| list.incarnations.contains(id));
+        if list.is_some_and(|(list, time_ms)| Some(time_ms) != own_list_ms && is_current(&list)) {
+            self.confirmed = processes;
+            self.misses = 0;
+            return Ok(None);
+        }
+        self.misses += 1;
+        let is_overdue = self.misses > UNSHARED_ROUNDS.max(GRACE_MS / backup.interval_ms);
+        Ok(is_overdue.then_some(BackupEvent::NotShared { broker_id }))
+    }
+}
+
+async fn other_secret(backup: &Backup) -> Result<Option<BackupEvent>, RemoteFault> {
+    let key_id = backup.key.as_ref().map(Key::id);
+    for broker_id in next_brokers(backup) {
+        // A broker of Kafka writes none.
+        if let Some((other, _)) = lease::read(backup, broker_id).await? {
+            return Ok((other.key_id != key_id).then_some(BackupEvent::OtherSecret { broker_id }));
+        }
+    }
+    Ok(None)
 }
 
 /// Each running broker compares itself with the next one, which finds any difference with a few reads.

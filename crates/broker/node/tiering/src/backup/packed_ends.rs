@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use klamm_base::TopicIdPartition;
 use klamm_base::owned::Mutex;
+use klamm_node_host::events::BackupEvent;
 use klamm_node_host::waiting::signal::Permits;
 use klamm_node_host::waiting::tasks::join_all;
 use klamm_remote::backup::pack::{self, Entries, Entry, ROUNDS_MAX};
@@ -101,6 +102,10 @@ pub async fn entries(backup: &Backup, key: String) -> Result<Option<Entries>, St
         result => result,
     };
     match result {
+        Err(fault) if fault.kind == StoreFaultKind::Damaged => {
+            backup.report_for_window("the packs of the backup", BackupEvent::DamagedPack(fault));
+            Ok(None)
+        }
         Err(fault) if is_lost(&fault) => Ok(None),
         result => result.map(|(entries, _)| Some(entries)),
     }

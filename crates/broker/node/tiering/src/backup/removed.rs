@@ -5,7 +5,7 @@ use std::sync::Arc;
 use klamm_node_data::LocalReplicas;
 use klamm_node_data::partitions::Partition;
 use klamm_node_data::partitions::tiered::{Tiered, TieredRole};
-use klamm_node_host::events::{RemoteEvent, RemoteWork};
+use klamm_node_host::events::BackupEvent;
 use klamm_node_host::waiting::gather::{Gather, Wakes};
 use klamm_remote::RemotePartition;
 use klamm_remote::backup::SavedTopic;
@@ -70,7 +70,8 @@ async fn save(packed: Arc<PackedEnds>, partition: Arc<Partition>, replica: Tiere
     {
         if has_passed(partition.config().file_delete_delay_ms) {
             let partition = RemotePartition { topic: partition.topic.clone(), id: partition.id };
-            return backup.storage.report(RemoteEvent::Failed { partition, work: RemoteWork::Backup, fault });
+            let subject = format!("the deleted topic {}", topic.name);
+            return backup.report_for_window(subject, BackupEvent::NoFinalHead { partition, fault });
         }
         common.sleep(RETRY_MS).await;
     }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use klamm_base::Uuid;
 use klamm_log::Retention;
-use klamm_metadata::MetadataImage;
 use klamm_metadata::image::TopicImage;
+use klamm_metadata::{Counted, MetadataImage};
 use klamm_node_data::LocalReplicas;
 use klamm_node_data::partitions::Partition;
 use klamm_node_host::internal_topics::is_internal;
@@ -15,6 +15,9 @@ use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::SavedTopic;
 use klamm_settings::remote::BackupTopics;
 use klamm_settings::{Settings, TopicConfig};
+
+/// Maximum number of topics that a message names.
+const NAMED_MAX: usize = 5;
 
 /// All topics but the internal ones.
 #[derive(Default)]
@@ -38,6 +41,13 @@ impl Topics {
             })
         };
         any.directory.reads.run_own(select).await
+    }
+
+    /// Names the topics whose records are not saved, if there are any.
+    pub fn unsaved(&self) -> Option<String> {
+        let unsaved = self.by_id.values().filter(|topic| !topic.has_records);
+        let first = Vec::from_iter(unsaved.clone().take(NAMED_MAX).map(|topic| topic.name.clone()));
+        (!first.is_empty()).then(|| Counted { count: unsaved.count(), first }.to_string())
     }
 
     /// The topics whose records can be restored, from segments or from the backup.

@@ -169,6 +169,11 @@ impl Audit {
         end
     }
 
+    /// The objects of the segments that consumers can read now.
+    pub fn readable_keys(&self) -> impl Iterator<Item = String> {
+        self.segments().filter(|(_, it)| it.is_readable()).flat_map(|(of, segment)| self.keys(of, segment))
+    }
+
     /// Checks that the records which have left any disk are in segments that have all their objects.
     pub fn check_store(&self, store: &SimStore) {
         for (index, known) in (0..).zip(&self.partitions) {

@@ -1,12 +1,19 @@
-//! Checks that the segments and the newest head of each partition together are its committed records.
+//! Checks that the segments and the newest head of each partition together are its committed records, and that
+//! each such state stays in the store for the window.
+
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use klamm_base::Mono;
 use klamm_remote::backup::log::{HEAD, Head};
 
 use super::audit::Audit;
 use super::committed::batches_of;
 use crate::cluster::Cluster;
 use crate::store::SimStore;
+
+/// The window of the brokers, less the differences between their clocks.
+const KEPT_MS: i64 = 120_000;
 
 /// Also returns its chunks and its tail. Only the tiered topic has copies.
 fn newest_head(store: &SimStore, partition: i32) -> Option<(Head, Vec<Bytes>)> {
@@ -41,6 +48,23 @@ pub fn check(audit: &Audit, store: &SimStore) -> bool {
         is_complete &= end == known.committed.end();
     }
     is_complete
+}
+
+/// The objects of the states that [`check`] has accepted, each with its content and the last time at which it was needed.
+#[derive(Default)]
+pub struct Window(BTreeMap<String, (Bytes, Mono)>);
+
+impl Window {
+    /// Checks that no object of an earlier state is changed or gone, and adds the present state.
+    pub fn check(&mut self, audit: &Audit, store: &SimStore, now: Mono) {
+        self.0.retain(|_, (_, needed)| now < needed.plus_ms(KEPT_MS));
+        for (key, (content, needed)) in &self.0 {
+            assert!(store.objects.get(key) == Some(content), "a restore to {needed:?} lacks {key}");
+        }
+        let copies = store.objects.keys().filter(|key| key.contains("klamm-records/")).cloned();
+        let present = audit.readable_keys().chain(copies);
+        self.0.extend(present.filter_map(|key| Some((key.clone(), (store.objects.get(&key)?.clone(), now)))));
+    }
 }
 
 impl Cluster {

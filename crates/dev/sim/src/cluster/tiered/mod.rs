@@ -64,6 +64,7 @@ fn has_backup(seed: u64) -> bool {
 pub fn run_tiered(seed: u64, steps: u32, is_shown: bool) -> Outcome {
     let mut cluster = Cluster::tiered(seed, is_shown);
     let mut actors = Actors::new(cluster.rng.below(3) == 0);
+    let mut window = backup::Window::default();
     let mut skips_at = cluster.rng.below(2 * u64::from(steps));
     for step in 0..u64::from(steps) {
         if cluster.outcome.is_over_budget {
@@ -83,9 +84,13 @@ pub fn run_tiered(seed: u64, steps: u32, is_shown: bool) -> Outcome {
             && let Some(audit) = &cluster.audit
         {
             backup::check(audit, &cluster.store);
+            if has_backup(seed) {
+                window.check(audit, &cluster.store, cluster.now.mono);
+            }
         }
         if skips_at <= step && cluster.store.is_idle() {
             cluster.skip_grace_period();
+            window = backup::Window::default();
             skips_at = u64::MAX;
         }
     }

@@ -29,6 +29,8 @@ pub struct BackupStatus {
     /// For each part, until when it is complete, and the cause if its last attempt has failed.
     parts: BTreeMap<BackupPart, (i64, Option<Box<RemoteEvent>>)>,
     errors: u64,
+    /// The topics whose records are not saved, as a message names them. Only the broker that saves the list has them.
+    pub unsaved_topics: Option<String>,
 }
 
 impl BackupStatus {

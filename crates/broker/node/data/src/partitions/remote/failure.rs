@@ -22,6 +22,10 @@ pub fn failure_of(subject: impl Display, event: &RemoteEvent) -> Failure {
         _ if stops_consumers => Level::Critical,
         // A rolling restart that changes the secret waits for a healthy cluster after each broker.
         RemoteEvent::Backup(BackupEvent::OtherSecret { .. }) => Level::Notice,
+        // Nothing can be repaired. They matter only to someone who wants the records back.
+        RemoteEvent::Backup(
+            BackupEvent::Diverged { .. } | BackupEvent::NoFinalHead { .. } | BackupEvent::DamagedPack(_),
+        ) => Level::Notice,
         _ => Level::Warning,
     };
     // The client of the store has repeated its request for some time already, so its faults get no grace.

@@ -46,6 +46,8 @@ pub struct RemoteStorage {
     pub responses: Arc<ResponseMemory>,
     /// Whether snapshots of catalogues wait for disk space. It keeps that from being logged repeatedly.
     pub delays_snapshots: AtomicBool,
+    /// Whether another process writes to the store as this broker. This one then changes nothing there.
+    pub has_twin: AtomicBool,
     catalogue_readers: Mutex<BTreeMap<TopicIdPartition, Arc<CatalogueReader>>>,
     settings: RwLock<Arc<RemoteSettings>>,
     failures: Mutex<LoggedFailures>,
@@ -78,6 +80,7 @@ impl RemoteStorage {
             cache: Mutex::default(),
             loads_ended: AtomicU64::new(0),
             delays_snapshots: AtomicBool::new(false),
+            has_twin: AtomicBool::new(false),
             copy_quota: Mutex::default(),
             backup: Mutex::default(),
             copies: Permits::default(),
