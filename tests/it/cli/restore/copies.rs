@@ -127,6 +127,40 @@ async fn a_missing_chunk_does_not_commit_aborted_records() {
 }
 
 #[tokio::test]
+async fn a_gap_grows_if_its_open_transactions_need_more_offsets() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    let dev = cluster(store, ALL);
+    dev.ok("topic create orders");
+    let mut open = Vec::new();
+    for id in ["a", "b"] {
+        let config = Config::from_file(dev.dir().join("client.properties")).unwrap();
+        let mut producer = KafkaProducer::<str, str>::new(&config.set("transactional.id", id)).unwrap();
+        producer.init_transactions().await.unwrap();
+        producer.begin_transaction().unwrap();
+        producer.send(ProducerRecord::new("orders").partition(0).value(&*"v".repeat(150_000))).await.unwrap();
+        open.push(producer);
+    }
+    crate::process::eventually("both records are in a chunk", || chunks(store).len() == 1);
+    assert_eq!(dev.run_with_input("record produce orders", "v".repeat(300_000)).status, 0);
+    crate::process::eventually("the third is in the next", || chunks(store).len() == 2);
+    dev.ok("record produce orders replaced");
+    dev.ok("record produce orders kept");
+    for producer in &mut open {
+        producer.commit_transaction().await.unwrap();
+    }
+    dev.until("transaction list --open -o name", str::is_empty);
+    wait_for_backup(&dev, store);
+    drop(dev);
+    std::fs::remove_file(&chunks(store)[1]).unwrap();
+
+    let new = cluster(store, ALL);
+    let outcome = restore_with_losses(&new, &format!("{} --yes --take-over", restore_line(&new, store)));
+    assert_eq!(outcome["topics"][0]["partitions"][0]["gaps"], json!([[2, 2], [3, 3]]), "{outcome}");
+    assert_eq!([committed_offsets(&new), offsets(&new)], ["4 ", "0 1 4 "]);
+}
+
+#[tokio::test]
 async fn a_missing_segment_does_not_commit_aborted_records() {
     let store = TempDir::new().unwrap();
     let store = store.path();

@@ -13,6 +13,7 @@ use crate::now_ms;
 
 pub const MIN_INSYNC: &str = "min.insync.replicas";
 
+const RELEASED: &str = "Retention then deletes the records that are older or more than the topic allows.";
 const SMALLER: &str = "The oldest records of partitions above the new size will be deleted.";
 const SHORTER: &str = "Records that are older than the new retention will be deleted.";
 const COMPACTS: &str =
@@ -81,6 +82,7 @@ fn effect(change: &ChangedSetting) -> Option<&'static str> {
         "retention.bytes" if is_lower => Some(SMALLER),
         "cleanup.policy" if gains("compact") => Some(COMPACTS),
         "cleanup.policy" if gains("delete") => Some(DELETES),
+        "klamm.retention.hold" if old == "true" && new != "true" => Some(RELEASED),
         "unclean.leader.election.enable" if gains("true") => Some(UNCLEAN),
         _ => None,
     }

@@ -130,6 +130,17 @@ impl Survey {
             Ok((&it.id, self.records(cluster, it).append().await?))
         });
         let at_gaps = BTreeMap::from_iter(at_gaps.await?);
+        for (id, offsets) in
+            at_gaps.iter().flat_map(|(id, it)| it.replaced.iter().map(move |offsets| (id, offsets)))
+        {
+            let first = offsets.start;
+            let last = offsets.end - 1;
+            outcome.partition_mut(id).into_iter().for_each(|partition| partition.gaps.push((first, last)));
+            outcome.warnings.push(format!(
+                "the offsets {first} to {last} of {id} are left out, because the transactions that were open at the gap \
+                 before them had to be aborted there"
+            ));
+        }
         let starts = changed
             .iter()
             .filter(|it| ranges[&it.id].as_ref().is_ok_and(|range| range.start < it.offsets.start));
@@ -139,7 +150,7 @@ impl Survey {
         for (id, range) in leaders::wait(cluster, ends, progress).await? {
             if let Some(partition) = outcome.partition_mut(&id) {
                 partition.serves(range?);
-                partition.aborted_transactions = at_gaps.get(&id).copied().unwrap_or(0);
+                partition.aborted_transactions = at_gaps.get(&id).map_or(0, |it| it.aborted);
             }
         }
         let started =

@@ -1,6 +1,7 @@
 //! Appends the records that no segment of the catalogue has, at their own offsets.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use bytes::{Bytes, BytesMut};
 use klamm_client_core::admin::transactions::describe_producers;
@@ -21,6 +22,14 @@ use crate::{Fault, FaultKind, Result, cut};
 /// Size after which a request ends.
 const REQUEST_BYTES: usize = 1 << 20;
 
+/// What was done about the transactions that are open at gaps.
+#[derive(Default)]
+pub struct AtGaps {
+    pub aborted: usize,
+    /// The offsets whose records are left out, because a gap had fewer offsets than its markers need.
+    pub replaced: Vec<Range<i64>>,
+}
+
 /// The store and the log of one partition.
 pub struct Records<'a> {
     pub cluster: &'a Cluster,
@@ -40,17 +49,13 @@ impl Records<'_> {
     pub async fn check(&self, end: i64) -> Result<()> {
         let PlannedPartition { id, name, present, offsets, newer, appends_from, gaps, .. } = self.partition;
         let offset = end.min(offsets.end) - 1;
-        let head = self.backup.and_then(|backup| backup.logs.get(&name.id)).map(|log| &log.head);
+        let saved = self.backup.and_then(|backup| backup.logs.get(&name.id));
+        let head = saved.map(|log| &log.head);
         let is_supplied = newer.iter().any(|(_, it)| it.contains(&offset))
             || head.is_some_and(|it| (it.chunks.start..it.end).contains(&offset));
         // A log that a restore has begun has only supplied batches, unless it is complete and has copied them again.
         let needs_supplied = !self.is_original && end < offsets.end;
-        // A gap has the markers that an interrupted run has written there.
-        let is_in_gap = !self.is_original && gaps.iter().any(|gap| gap.contains(&offset));
-        if offset < present.map_or(*appends_from, |it| it.local_start)
-            || !(is_supplied || needs_supplied)
-            || is_in_gap
-        {
+        if offset < present.map_or(*appends_from, |it| it.local_start) || !(is_supplied || needs_supplied) {
             return Ok(());
         }
         let fetched = batches::fetch(self.cluster, id, offset).await;
@@ -60,6 +65,12 @@ impl Records<'_> {
             .ok()
             .filter(|it| it.header().base_offset <= offset && it.header().record_count > 0);
         let stored = self.supply(offset).next().await?.filter(|(header, _)| header.base_offset <= offset);
+        // An interrupted run may have aborted a transaction at a gap. The plan lacks the gaps before the end of the log.
+        let has_gaps = !gaps.is_empty() || saved.is_some_and(|log| !log.gaps.is_empty());
+        let is_marker = own.as_ref().is_some_and(|own| own.header().attributes.is_control());
+        if is_marker && !self.is_original && (stored.is_none() || has_gaps) {
+            return Ok(());
+        }
         // Compaction may have removed the batch on either side, but the store has what a restore has appended.
         let is_same =
             own.is_none_or(|own| stored.map_or(self.is_original, |stored| is_same_batch(&own, &stored)));
@@ -73,14 +84,14 @@ impl Records<'_> {
         ))
     }
 
-    /// Appends all records after the end of the log. Returns the number of transactions that it has aborted at gaps.
+    /// Appends all records after the end of the log.
     ///
     /// A gap may have had the marker that has aborted a transaction. The producer's next commit must not cover its records.
-    pub async fn append(&self) -> Result<usize> {
+    pub async fn append(&self) -> Result<AtGaps> {
         let PlannedPartition { id, offsets, appends_from, gaps, .. } = self.partition;
         let known = self.known_producers().await?;
         let mut end = *appends_from;
-        let mut aborted = 0;
+        let mut at_gaps = AtGaps::default();
         let mut gaps = Vec::from_iter(
             gaps.iter().filter(|gap| offsets.start < gap.start && end < gap.end && gap.end < offsets.end),
         );
@@ -91,18 +102,15 @@ impl Records<'_> {
                 abort_transactions(self.cluster, &BTreeMap::from([(id.clone(), 0..end)]), &|_, _, _| ())
                     .await?
                     .len();
-            aborted += markers;
+            at_gaps.aborted += markers;
             end += markers as i64;
             if end > gap.end {
-                let text = format!(
-                    "the gap at offset {} of {id} has no room for the ends of {markers} open transactions",
-                    gap.start
-                );
-                return Err(Fault::new(FaultKind::Conflict, text).with_remedy("Delete the topic. Restore it with an earlier --at, or from a copy of the bucket that has these offsets."));
+                let next = self.supply(end).next().await?.filter(|(header, _)| header.base_offset < end);
+                at_gaps.replaced.push(gap.end..next.map_or(end, |(header, _)| header.next_offset()));
             }
         }
         self.append_until(end, offsets.end, known.as_ref()).await?;
-        Ok(aborted)
+        Ok(at_gaps)
     }
 
     /// Appends the batches that begin before `limit` to a log that ends at `end`. Returns its new end.
@@ -110,7 +118,7 @@ impl Records<'_> {
         let id = &self.partition.id;
         let mut supply = self.supply(end);
         while end < limit {
-            let (request, next) = next_request(&mut supply, limit, known).await?;
+            let (request, next) = next_request(&mut supply, end..limit, known).await?;
             match batches::produce(self.cluster, id, request, ProduceRequest::ACKS_OF_RESTORE).await {
                 Ok(end_before) if end_before == end => end = next,
                 Ok(_) => return Err(self.diverged(end)),
@@ -147,15 +155,19 @@ impl Records<'_> {
 /// The batches of the next request, and the offset after them.
 async fn next_request(
     supply: &mut Supply<'_>,
-    limit: i64,
+    offsets: Range<i64>,
     known: Option<&BTreeSet<i64>>,
 ) -> Result<(Bytes, i64)> {
     let mut request = BytesMut::new();
-    let mut next = limit;
+    let mut next = offsets.end;
     while request.len() < REQUEST_BYTES
         && let Some((header, batch)) = supply.next().await?
-        && header.base_offset < limit
+        && header.base_offset < offsets.end
     {
+        // A marker has taken the batch's first offset.
+        if header.base_offset < offsets.start {
+            continue;
+        }
         let position = request.len();
         request.extend_from_slice(&batch);
         let BatchHeader { producer_id, producer_epoch, base_sequence, .. } = header;

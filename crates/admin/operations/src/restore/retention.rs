@@ -18,6 +18,8 @@ use crate::brokers::layout::Layout;
 use crate::brokers::permission::refusal;
 use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
+/// The setting of a topic that a link copies.
+const LINK: &str = "klamm.link";
 /// The source of a setting that a topic has itself.
 const TOPIC_SOURCE: i8 = 1;
 /// Maximum number of topics in one request. A controller accepts 10,000 records.
@@ -42,9 +44,8 @@ impl Survey {
         let Some(names) = names(self.held_topics()) else { return Ok(()) };
         if let Some(id) = self.brokers.without(RETENTION_HOLD) {
             let text = format!("nothing has changed: broker {id} cannot hold the retention of {names}");
-            return Err(Fault::new(FaultKind::Unsupported, text).with_remedy(
-                "Run this release of Klamm on it, or add --unlimited-retention or --allow-expiry.",
-            ));
+            return Err(Fault::new(FaultKind::Unsupported, text)
+                .with_remedy("Run this release of Klamm on it, or add --allow-expiry."));
         }
         self.hold_existing(cluster, Mode::DryRun).await?;
         self.expected.held_topics = self.held_topics().map(|topic| topic.target.name.clone()).collect();
@@ -73,6 +74,7 @@ pub fn release<'a>(
         let selected =
             layout.topics.keys().filter(|name| topics.is_empty() || topics.iter().any(|it| **it == ***name));
         let mut outcome = Released::default();
+        let mut is_held_by_brokers = false;
         for (Resource { name, .. }, settings) in
             describe_configs(cluster, &Vec::from_iter(selected.map(|name| resource(name)))).await?
         {
@@ -81,13 +83,18 @@ pub fn release<'a>(
             })?;
             let hold = settings.iter().find(|it| it.name == RETENTION_HOLD);
             let Some(hold) = hold.filter(|it| it.value.as_deref() == Some("true")) else { continue };
-            if hold.config_source == TOPIC_SOURCE {
+            if settings.iter().any(|it| it.name == LINK && it.value.is_some()) {
+                outcome.warnings.push(format!("a link copies the hold of {name}; release it at the source"));
+            } else if hold.config_source == TOPIC_SOURCE {
                 outcome.topics.push(name);
             } else {
-                outcome.warnings = vec![format!(
-                    "the brokers have {RETENTION_HOLD}=true, which still holds the retention of all topics"
-                )];
+                is_held_by_brokers = true;
             }
+        }
+        if is_held_by_brokers {
+            outcome.warnings.push(format!(
+                "the brokers have {RETENTION_HOLD}=true, which still holds the retention of all topics"
+            ));
         }
         set_hold(cluster, outcome.topics.iter(), false, mode).await?;
         Ok(outcome)

@@ -337,8 +337,9 @@ fn erasures_and_the_key_of_a_broker_keep_their_bytes() {
     assert_eq!(Erasures::decode(&recorded("erasures.json")), Ok(erasures));
     assert_eq!(writer.encode().into_object(TIME_MS), recorded("broker.json"));
     assert_eq!(Writer::decode(&recorded("broker.json")), Ok((writer, TIME_MS)));
-    let with_lease = r#"{"content":{"interval_ms":5,"key_id":null,"process":"AAAAAAAAAAAAAAAAAAAAAQ"},"time_ms":7,"version":1}"#;
-    let writer = Writer { key_id: None, process: Some(Uuid::ONE), interval_ms: Some(5) };
+    let with_lease = r#"{"content":{"interval_ms":5,"key_id":null,"metadata_offset":6,"process":"AAAAAAAAAAAAAAAAAAAAAQ"},"time_ms":7,"version":1}"#;
+    let writer =
+        Writer { key_id: None, process: Some(Uuid::ONE), interval_ms: Some(5), metadata_offset: Some(6) };
     assert_eq!(Writer::decode(with_lease.as_bytes()), Ok((writer, 7)));
     assert_eq!(Writer::decode(&writer.encode().into_object(7)), Ok((writer, 7)));
 }

@@ -21,6 +21,9 @@ pub struct Writer {
     /// The time between two of its writes.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Option::is_none")]
     pub interval_ms: Option<i64>,
+    /// The last offset of the metadata log that it had applied.
+    #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Option::is_none")]
+    pub metadata_offset: Option<i64>,
 }
 
 impl Writer {

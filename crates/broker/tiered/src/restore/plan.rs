@@ -342,8 +342,8 @@ impl Planner<'_> {
         };
         let mut settings = self.settings(saved, retention, is_tiered);
         let deletes = settings.get("cleanup.policy").is_none_or(|policies| policies.contains("delete"));
-        // A topic that exists keeps its own retention.
-        let is_limited = retention != Retention::UNLIMITED || action == Action::Fill;
+        // A topic that exists keeps its own retention, which only for a copy must be the planned one.
+        let is_limited = retention != Retention::UNLIMITED || (action == Action::Fill && !is_copy);
         if self.selection.holds_retention && has_records && deletes && is_limited {
             settings.insert(RETENTION_HOLD.to_owned(), "true".to_owned());
         }

@@ -184,7 +184,7 @@ impl fmt::Display for DiskEvent {
             DiskEvent::RetentionPostponed { hours } => write!(
                 f,
                 "this node has not run for {hours} hours, so retention and compaction begin only in an hour, or when a log \
-                 directory is full. If its data is from a backup, raise the retention of the topics now; \
+                 directory is full. If its data is from a backup, set klamm.retention.hold=true now; \
                  log.initial.task.delay.ms sets another delay"
             ),
         }

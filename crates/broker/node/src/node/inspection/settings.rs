@@ -107,12 +107,11 @@ fn held_retention(common: &Common) -> Option<Failure> {
         );
     }
     let image = common.image.get();
+    // The hold of a link's copy ends with that of its source.
     let is_held = |topic: &TopicImage| {
-        image
-            .configs
-            .topic(&topic.name)
-            .get(HOLD)
-            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+        let own = image.configs.topic(&topic.name);
+        own.get(HOLD).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+            && !own.contains_key("klamm.link")
     };
     let topics = image.topics.iter().filter(|topic| is_reported(topic, common) && is_held(topic));
     let names = Vec::from_iter(topics.map(|topic| &*topic.name));

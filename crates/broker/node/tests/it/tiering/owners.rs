@@ -6,6 +6,7 @@ use klamm_remote::backup::writer::Writer;
 use klamm_remote::{Layout, StoreRequest};
 use klamm_sim::Client;
 use klamm_sim::calls::delete_topic;
+use klamm_sim::store::Mishap;
 
 use super::{BACKUP, BROKER, TIERING_MS, Tiered, URL, merged};
 
@@ -87,17 +88,27 @@ fn a_copy_of_the_disks_only_reads_while_the_original_runs() {
             Tiered::with_remote_records(&[URL, BACKUP, ("klamm.remote.backup.window.ms", "0")]);
         let mut sim = original.sim.another_process();
         sim.machine.disk = original.sim.machine.disk.fork();
-        sim.store.objects = original.sim.store.objects.clone();
+        original.append(1);
+        original.pass(TIERING_MS);
+        sim.now = original.sim.now;
         sim.start().unwrap_or_else(|fault| panic!("{fault}"));
         let mut copy = Tiered { client: Client::new(&sim), sim };
         pass_together([&mut original, &mut copy], 6);
         assert!(copy.log().contains("another process writes to the store as this broker"));
         assert!(!original.log().contains("another process"));
+        assert_eq!(copy.sim.store.counts.puts, 0);
 
         // It does not take over while the original is down for some minutes.
         copy.sim.store.objects = original.sim.store.objects.clone();
         copy.pass(300_000);
-        check_changes_nothing(&mut copy, &written, delete);
+        // Nor after a long outage, in which the original could not write either.
+        copy.sim.store.faults.always = Some(Mishap::Outage);
+        copy.pass(3_600_000);
+        copy.sim.store.faults.always = None;
+        assert_eq!(copy.read(), written);
+        copy.append(4);
+        delete(&mut copy);
+        copy.pass(TIERING_MS);
         assert!(copy.sim.store.objects == original.sim.store.objects);
     }
 }

@@ -3,12 +3,12 @@
 //! A broker writes its [`Writer`] in each round. After a start, it first watches that object for some rounds. If another
 //! process keeps writing it, this one is the copy. The original never sees the copy, and so it continues.
 //!
-//! A broker works as usual while it watches, so that a restart does not delay the backup. What a copy replaces or deletes
-//! until it has noticed the original stays for the window.
+//! A restart must not delay the backup. So a broker works while it watches, unless it has a reason to suspect that it is a
+//! copy.
 
 use std::sync::atomic::Ordering;
 
-use klamm_base::{Mono, Uuid};
+use klamm_base::Uuid;
 use klamm_node_host::events::RemoteFault;
 use klamm_remote::backup::REFRESH_MS;
 use klamm_remote::backup::sealing::Key;
@@ -23,46 +23,95 @@ const TWIN_QUIET_MS: i64 = REFRESH_MS;
 
 pub struct Lease {
     process: Uuid,
-    started_ms: i64,
-    /// The time in another process's last object, and when that was first read.
-    seen: Option<(i64, Mono)>,
+    pub is_held: bool,
+    other: Option<Other>,
+}
+
+/// What is known of another process with this broker's id.
+struct Other {
+    /// The time in its last object.
+    time_ms: i64,
+    interval_ms: i64,
+    /// Number of times that this time has grown.
+    writes: u32,
+    /// The length of the rounds in a row that have read the store and found no change.
+    quiet_ms: i64,
+    /// It has written recently, with metadata that is newer than this broker's registration.
+    is_ahead: bool,
+}
+
+impl Other {
+    /// One write may be the last one before a restart, which has arrived late.
+    fn is_running(&self) -> bool {
+        self.writes > 1
+    }
+
+    fn has_ended(&self) -> bool {
+        let needed_ms = self.interval_ms.saturating_mul(QUIET_INTERVALS);
+        self.quiet_ms >= if self.is_running() { needed_ms.max(TWIN_QUIET_MS) } else { needed_ms }
+    }
 }
 
 impl Lease {
     pub fn new(backup: &Backup) -> Lease {
-        Lease { process: backup.random(), started_ms: backup.now_ms(), seen: None }
+        Lease { process: backup.random(), is_held: false, other: None }
     }
 
+    /// Call it once in each round. Returns whether the round may write.
+    ///
     /// # Errors
     /// [`RemoteFault::Twin`], or the store fails.
-    pub async fn renew(&mut self, backup: &Backup) -> Result<(), RemoteFault> {
+    pub async fn renew(&mut self, backup: &Backup) -> Result<bool, RemoteFault> {
         let common = &backup.replicas.common;
-        let has_twin = &backup.storage.has_twin;
-        let found = read(backup, common.node_id).await?;
-        let other = found.filter(|(writer, _)| writer.process.is_some_and(|process| process != self.process));
-        let now = common.host.clock.mono();
-        if let Some((_, time_ms)) = other
-            && self.seen.is_none_or(|(seen_ms, _)| seen_ms != time_ms)
-        {
-            // The last write before a restart may arrive late, but it has an earlier time.
-            has_twin.fetch_or(self.seen.is_some() && time_ms > self.started_ms, Ordering::Relaxed);
-            self.seen = Some((time_ms, now));
+        let found = read(backup, common.node_id).await;
+        // The other process may be unable to write for the same reason.
+        self.other.iter_mut().filter(|_| found.is_err()).for_each(|other| other.quiet_ms = 0);
+        self.observe(backup, found?);
+        self.other.take_if(|other| other.has_ended());
+        let has_twin = self.other.as_ref().is_some_and(Other::is_running);
+        backup.storage.has_twin.store(has_twin, Ordering::Relaxed);
+        self.is_held = self.other.is_none();
+        match &self.other {
+            Some(_) if has_twin => return Err(RemoteFault::Twin),
+            Some(other) => return Ok(!other.is_ahead && other.writes == 0),
+            // A broker that the controller has replaced must not look alive to its successor.
+            None if !common.has_current_image() => return Ok(true),
+            None => {}
         }
-        let has_passed = |ms: i64| self.seen.is_none_or(|(_, since)| since.plus_ms(ms) <= now);
-        if has_twin.load(Ordering::Relaxed) && !has_passed(TWIN_QUIET_MS) {
-            return Err(RemoteFault::Twin);
+        let own = Writer {
+            key_id: backup.key.as_ref().map(Key::id),
+            process: Some(self.process),
+            interval_ms: Some(backup.interval_ms),
+            metadata_offset: Some(common.image.get().provenance.last_contained_offset),
+        };
+        backup
+            .put(backup.key_of(&object_name(common.node_id)), own.encode().into_object(backup.now_ms()))
+            .await?;
+        Ok(true)
+    }
+
+    fn observe(&mut self, backup: &Backup, found: Option<(Writer, i64)>) {
+        let foreign =
+            found.filter(|(writer, _)| writer.process.is_some_and(|process| process != self.process));
+        match (&mut self.other, foreign) {
+            (Some(other), Some((_, time_ms))) if time_ms != other.time_ms => {
+                other.writes += u32::from(time_ms > other.time_ms);
+                other.time_ms = time_ms;
+                other.quiet_ms = 0;
+            }
+            (Some(other), _) => other.quiet_ms += backup.interval_ms,
+            (None, Some((writer, time_ms))) => {
+                let common = &backup.replicas.common;
+                let interval_ms = writer.interval_ms.unwrap_or(0);
+                let is_recent =
+                    backup.now_ms().saturating_sub(time_ms) <= interval_ms.saturating_mul(QUIET_INTERVALS);
+                // After a restart, the new registration follows all that the last process has seen.
+                let epoch = common.image.get().cluster.broker(common.node_id).map(|broker| broker.epoch);
+                let is_ahead = is_recent && writer.metadata_offset >= epoch;
+                self.other = Some(Other { time_ms, interval_ms, writes: 0, quiet_ms: 0, is_ahead });
+            }
+            (None, None) => {}
         }
-        let interval_ms = other.and_then(|(writer, _)| writer.interval_ms).unwrap_or(0);
-        // A broker that the controller has replaced must not look alive to its successor.
-        if !has_passed(interval_ms.saturating_mul(QUIET_INTERVALS)) || !common.has_current_image() {
-            return Ok(());
-        }
-        has_twin.store(false, Ordering::Relaxed);
-        self.seen = None;
-        let key_id = backup.key.as_ref().map(Key::id);
-        let own = Writer { key_id, process: Some(self.process), interval_ms: Some(backup.interval_ms) };
-        let key = backup.key_of(&object_name(common.node_id));
-        Ok(backup.put(key, own.encode().into_object(backup.now_ms())).await?)
     }
 }
 

@@ -49,7 +49,7 @@ use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::pack::heads_per_round;
 use klamm_settings::remote::BackupTopics;
 
-use super::{metadata_topic, ownership};
+use super::metadata_topic;
 use context::Backup;
 use copier::{Copier, Lent, Place};
 use documents::Documents;
@@ -150,16 +150,20 @@ impl Rounds {
     async fn round(&mut self, coordinators: &Arc<Coordinators>, any: &Arc<Partition>, number: i64) {
         let backup = self.backup.clone();
         let began_ms = backup.now_ms();
-        if ownership::check_twin(&backup.storage).is_err()
-            && let Err(fault) = Box::pin(self.lease.renew(&backup)).await
-        {
-            return self.note_documents(Err(fault), began_ms);
-        }
         let topics = Topics::current(&backup.replicas, any).await;
         backup.set_topics(&topics);
         let led = self.update_copiers(&topics);
         let parts = led.iter().map(|(id, _)| BackupPart::Records(*id));
         backup.storage.backup.lock().set_parts(parts.chain([BackupPart::Documents]), began_ms);
+        // The holder renews its lease later, so that the points of all brokers have the same time.
+        let had_lease = self.lease.is_held;
+        if !had_lease {
+            match Box::pin(self.lease.renew(&backup)).await {
+                Ok(true) => {}
+                Ok(false) => return,
+                Err(fault) => return self.note_documents(Err(fault), began_ms),
+            }
+        }
 
         let first = backup.led_partitions(METADATA_TOPIC).find(|partition| partition.id.partition == 0);
         let is_default = backup.storage.settings().backup_topics == BackupTopics::Default;
@@ -177,7 +181,7 @@ impl Rounds {
         }
         // A store that fails must not delay the round twice.
         let is_reachable = !matches!(saved, Err(RemoteFault::Store(_)));
-        let notice = if is_reachable { Box::pin(self.exchange()).await } else { Ok(None) };
+        let notice = if is_reachable { Box::pin(self.exchange(had_lease)).await } else { Ok(None) };
         self.note_documents(saved.and(notice.clone().map(drop)), began_ms);
         if let Ok(Some(event)) = notice
             && self.failures == 0
@@ -199,8 +203,10 @@ impl Rounds {
         self.save_records(any, topics);
     }
 
-    async fn exchange(&mut self) -> Result<Option<BackupEvent>, RemoteFault> {
-        self.lease.renew(&self.backup).await?;
+    async fn exchange(&mut self, renews_lease: bool) -> Result<Option<BackupEvent>, RemoteFault> {
+        if renews_lease {
+            self.lease.renew(&self.backup).await?;
+        }
         self.notices.read(&self.backup, self.documents.list_ms).await
     }
 

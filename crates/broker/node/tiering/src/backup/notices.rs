@@ -20,9 +20,11 @@ const UNSHARED_ROUNDS: i64 = 3;
 
 #[derive(Default)]
 pub struct Notices {
-    /// The processes of the brokers when this one has last found a list that another one had written.
-    confirmed: BTreeSet<Uuid>,
-    /// Number of rounds since then that have found none.
+    /// The processes of the brokers in the last round.
+    processes: BTreeSet<Uuid>,
+    /// Whether a list of topics from another broker has named them all.
+    is_confirmed: bool,
+    /// Number of rounds in a row that have found no such list.
     misses: i64,
 }
 
@@ -51,21 +53,23 @@ impl Notices {
         let common = &backup.replicas.common;
         let image = common.image.get();
         let processes = BTreeSet::from_iter(image.cluster.brokers().map(|broker| broker.incarnation_id));
+        if processes != self.processes {
+            *self = Notices { processes, ..Notices::default() };
+        }
         let leader =
             image.topic(METADATA_TOPIC).and_then(|topic| image.cluster.broker(topic.partition(0)?.leader));
         // A broker of Kafka saves nothing.
         let writer = leader.filter(|leader| leader.id != common.node_id && is_marked(leader.incarnation_id));
-        let Some(broker_id) = writer.map(|writer| writer.id).filter(|_| processes != self.confirmed) else {
+        let Some(broker_id) = writer.map(|writer| writer.id).filter(|_| !self.is_confirmed) else {
             self.misses = 0;
             return Ok(None);
         };
         drop(image);
         let object = backup.get(backup.key_of(CLUSTER_OBJECT)).await?;
         let list = object.and_then(|object| SavedCluster::decode(&object).ok());
-        let is_current = |list: &SavedCluster| processes.iter().all(|id| list.incarnations.contains(id));
+        let is_current = |list: &SavedCluster| self.processes.iter().all(|id| list.incarnations.contains(id));
         if list.is_some_and(|(list, time_ms)| Some(time_ms) != own_list_ms && is_current(&list)) {
-            self.confirmed = processes;
-            self.misses = 0;
+            self.is_confirmed = true;
             return Ok(None);
         }
         self.misses += 1;

@@ -112,8 +112,11 @@ impl Selection {
     ) -> Result<Vec<Change>, Failure> {
         let mut changes = Vec::new();
         for config in original {
-            let is_local =
-                config.read_only || config.is_sensitive || config.config_source == STATIC_BROKER_CONFIG;
+            // The source shows a hold only while it lasts, so that of the copy would never end.
+            let is_local = config.read_only
+                || config.is_sensitive
+                || config.config_source == STATIC_BROKER_CONFIG
+                || config.name == "klamm.retention.hold";
             if is_local || self.is_unknown_to_target(config, copy) || self.excludes_config(&config.name)? {
                 continue;
             }

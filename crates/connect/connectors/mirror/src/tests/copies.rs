@@ -34,6 +34,13 @@ fn changes(selection: &Selection, original: &[TopicConfig], copy: &[TopicConfig]
     changes.iter().map(|change| format!("{:?} {}", change.operation, change.name)).collect()
 }
 
+#[test]
+fn a_hold_of_retention_is_not_copied() {
+    let [held, default] =
+        [("true", 1), ("false", 5)].map(|(value, source)| config("klamm.retention.hold", value, source));
+    assert_eq!(changes(&selection(&[]), &[held], &[default]), [""; 0]);
+}
+
 fn copier() -> Copier {
     Copier::new(&selection(&[]).policy, &partition(), 0)
 }
