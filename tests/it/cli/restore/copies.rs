@@ -104,10 +104,12 @@ async fn a_missing_chunk_does_not_commit_aborted_records() {
     let dev = cluster(store, ALL);
     dev.ok("topic create orders");
     // Each record becomes a chunk, together with the marker before it.
-    let written = std::cell::Cell::new(0);
+    let written = std::cell::Cell::new(0_usize);
     write_transactions(&dev, 300_000, || {
         written.set(written.get() + 1);
-        crate::process::eventually("the record is saved", || chunks(store).len() >= (written.get() + 1) / 2);
+        crate::process::eventually("the record is saved", || {
+            chunks(store).len() >= written.get().div_ceil(2)
+        });
     })
     .await;
     wait_for_backup(&dev, store);

@@ -108,7 +108,7 @@ async fn a_deleted_topic_comes_back_completely_once_its_consumers_have_stopped()
     assert_eq!(dev.ok("topic list -o name"), "returns\n");
     consumer.close().await.unwrap();
 
-    restore(&dev, store, &options);
+    assert_eq!(restore(&dev, store, &options)["topics"][0]["partitions"][0]["is_final"], true);
     assert_eq!((records(&dev, "orders"), committed(&dev, "billing")), (before, 1.into()));
 }
 

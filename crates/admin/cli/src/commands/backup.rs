@@ -122,7 +122,7 @@ fn describe(page: &mut Page, window: &BackupWindow) {
     if !window.changes.is_empty() {
         page.section("Changes")
             .table(&window.changes)
-            .column("LAST TIME BEFORE", |change| time_text(change.before_ms))
+            .column("RESTORE AT", |change| time_text(change.before_ms))
             .column("TOPIC", |change| change.topic.clone())
             .column("CHANGE", |change| &change.what);
     }

@@ -48,6 +48,8 @@ pub async fn of_partition(
         complete_until(points, id, planned.stable_end).filter(|_| planned.gaps.is_empty());
     described.lost_offsets =
         (known_end(records.backup, planned) - planned.offsets.end.max(planned.appends_from)).max(0);
+    let head = records.backup.and_then(|backup| backup.logs.get(&id)).map(|log| &log.head);
+    described.is_final = head.is_some_and(|head| head.is_final && head.end == planned.offsets.end);
     if records.is_original && !planned.gets_records() {
         return Ok((described, Vec::new()));
     }

@@ -122,6 +122,8 @@ pub struct RestoredPartition {
     pub complete_until_ms: Option<i64>,
     /// Number of offsets after the end that are known to have existed. More may be lost, also if this is 0.
     pub lost_offsets: i64,
+    /// It was saved after the deletion of its topic, so it has had no later records.
+    pub is_final: bool,
     pub aborted_transactions: usize,
 }
 
@@ -263,6 +265,7 @@ impl RestoredPartition {
             obsolete_segments: log.obsolete,
             gaps: gaps.iter().map(|gap| (gap.start, gap.end - 1)).collect(),
             lost_offsets: 0,
+            is_final: false,
             aborted_transactions: 0,
         }
     }

@@ -71,7 +71,12 @@ impl Restore {
                     let text = format!("nothing has changed: group {group} has members");
                     return Err(Fault::new(FaultKind::Conflict, text).with_remedy("Stop them first."));
                 }
-                let positions = self.positions_of(group, &saved, &layout, &mut outcome.warnings);
+                let earlier_warnings = outcome.warnings.len();
+                let positions = self.positions_of(group, (&backup, &saved), &layout, &mut outcome.warnings);
+                if positions.is_empty() && outcome.warnings.len() > earlier_warnings {
+                    let causes = outcome.warnings[earlier_warnings..].join("; ");
+                    return Err(Fault::not_found(format!("nothing has changed: {causes}")));
+                }
                 if positions.is_empty() {
                     let time = time_text(backup.until_ms);
                     let text =
@@ -105,7 +110,7 @@ impl Restore {
     fn positions_of(
         &self,
         group: &str,
-        saved: &Recovery<'_>,
+        (backup, saved): (&Backup, &Recovery<'_>),
         layout: &Layout,
         warnings: &mut Vec<String>,
     ) -> Positions {
@@ -114,8 +119,14 @@ impl Restore {
         let mut positions = Positions::new();
         for (topic_id, all) in of_queue.or(saved.offsets.0.get(group)).into_iter().flatten() {
             let Some(topic) = names.get(topic_id) else {
-                warnings
-                    .push(format!("group {group} had offsets in the deleted topic with the id {topic_id}"));
+                let deleted = backup
+                    .cluster
+                    .topics
+                    .iter()
+                    .find(|it| it.id == *topic_id && self.selection.includes(&it.name));
+                warnings.extend(deleted.map(|topic| {
+                    format!("group {group} had offsets in {}, which was deleted since; `klamm group reset` sets those in a topic that has replaced it", topic.name)
+                }));
                 continue;
             };
             for it in all.iter().filter(|_| self.selection.includes(topic)) {

@@ -83,7 +83,7 @@ pub fn of_time(backup: &Backup, selection: &Selection) -> Vec<String> {
         ));
     }
     if !backup.undeleted.is_empty() && selection.topics.len() != 1 {
-        let text = "all groups continue from before the deletion of the topic of --topic-id; restore it separately to avoid that";
+        let text = "in all restored topics, groups continue from before the earliest deletion; restore each deleted topic separately to avoid that";
         warnings.push(text.to_owned());
     }
     warnings

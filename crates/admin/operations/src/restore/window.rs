@@ -36,7 +36,7 @@ pub struct BackupWindow {
 /// A difference between two saved lists of topics and ACLs.
 #[derive(Clone, Debug, Serialize)]
 pub struct ClusterChange {
-    /// A time before the change, at which the backup has the last round without it.
+    /// A time at which the backup has the last round before the change.
     pub before_ms: i64,
     /// When the backup noted it.
     pub noted_ms: i64,

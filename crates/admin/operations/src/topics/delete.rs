@@ -19,8 +19,7 @@ const CATALOGUE: &str = "The topic lists the remote segments of all tiered topic
                          nor deleted.";
 const SCHEMAS: &str = "The Schema Registry stores its schemas in this topic. Without them, consumers cannot decode \
                        the records of other topics, and new schemas may get the same ids.";
-const TIERED: &str =
-    "The topic is tiered. Its records in remote storage are deleted too; its size does not include them.";
+const TIERED: &str = "The topic is tiered. Its records in remote storage are deleted too, after the window of a backup; its size does not include them.";
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

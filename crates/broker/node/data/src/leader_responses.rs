@@ -47,7 +47,11 @@ impl ReplicaManager {
         let settings = &self.common.settings().replication;
         for Part { partition, step, answer } in parts {
             if let FromLeader::Records { records, .. } = &answer
-                && partition.config().follower_throttled.contains(partition.id.partition, self.common.node_id)
+                && partition
+                    .config()
+                    .throttled
+                    .followers
+                    .contains(partition.id.partition, self.common.node_id)
             {
                 fetchers.throttles.copied(id, records.len(), settings, now.mono);
             }

@@ -152,6 +152,7 @@ fn apply_configs(
     for partition in partitions {
         let config = configs.of(&partition.topic);
         let log_config = log_config(&config, &settings);
+        tiering::note_settings(&broker.local, &partition, &config, now.mono);
         partition.set_config(config, log_config, wakes);
         tiering::attach(&broker.local, &partition);
         links::attach(&broker.links, &partition);

@@ -35,7 +35,7 @@ use klamm_node_data::LocalReplicas;
 use klamm_node_data::partitions::Partition;
 use klamm_remote::RemotePartition;
 
-pub use backup::note_removal;
+pub use backup::{note_removal, note_settings};
 
 /// Starts the work that belongs to no replica.
 pub fn start(replicas: &Arc<LocalReplicas>, coordinators: &Arc<Coordinators>) {

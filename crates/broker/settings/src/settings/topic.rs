@@ -84,6 +84,13 @@ impl ThrottledReplicas {
     }
 }
 
+/// The replicas whose replication is limited, in each role.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Throttled {
+    pub leaders: ThrottledReplicas,
+    pub followers: ThrottledReplicas,
+}
+
 /// How the subjects of a topic's schemas are named.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SubjectNameStrategy {
@@ -189,11 +196,9 @@ pub struct TopicConfig {
     pub file_delete_delay_ms: i64,
     pub flush_messages: i64,
     pub flush_ms: i64,
-    pub follower_throttled: ThrottledReplicas,
     pub index_interval_bytes: i32,
     /// `klamm.retention.hold`: `retention_ms` and `retention_bytes` delete nothing.
     pub is_retention_held: bool,
-    pub leader_throttled: ThrottledReplicas,
     pub link: LinkRole,
     pub max_compaction_lag_ms: i64,
     pub max_decompressed_message_bytes: i32,
@@ -213,6 +218,7 @@ pub struct TopicConfig {
     pub segment_index_bytes: i32,
     pub segment_jitter_ms: i64,
     pub segment_ms: i64,
+    pub throttled: Throttled,
     pub tiering: TopicTiering,
     pub unclean_leader_election_enable: bool,
 }
@@ -306,10 +312,8 @@ impl TopicConfig {
             file_delete_delay_ms: values.long("file.delete.delay.ms"),
             flush_messages: values.long("flush.messages"),
             flush_ms: values.long("flush.ms"),
-            follower_throttled: throttled(values.of("follower.replication.throttled.replicas")),
             index_interval_bytes: values.int("index.interval.bytes"),
             is_retention_held: values.boolean("klamm.retention.hold"),
-            leader_throttled: throttled(values.of("leader.replication.throttled.replicas")),
             link: LinkRole::from_values(values),
             max_compaction_lag_ms: values.long("max.compaction.lag.ms"),
             max_decompressed_message_bytes: values.int("max.decompressed.message.bytes"),
@@ -327,6 +331,10 @@ impl TopicConfig {
             segment_index_bytes: values.int("segment.index.bytes"),
             segment_jitter_ms: values.long("segment.jitter.ms"),
             segment_ms: values.long("segment.ms"),
+            throttled: Throttled {
+                leaders: throttled(values.of("leader.replication.throttled.replicas")),
+                followers: throttled(values.of("follower.replication.throttled.replicas")),
+            },
             tiering,
             unclean_leader_election_enable: values.boolean("unclean.leader.election.enable"),
         }

@@ -134,6 +134,7 @@ fn partitions(page: &mut Page, restored: &Restored) {
             it.complete_until_ms.map_or("unknown".to_owned(), |ms| time(ms).to_string())
         })
         .column("LOST SINCE", |(_, it)| match it.lost_offsets {
+            0 if it.is_final => Cell::from("none"),
             0 => Cell::from("unknown"),
             lost => Cell::from(format!("{lost} or more")).tone_if(true, Tone::Warning),
         })
@@ -207,10 +208,18 @@ fn summary(page: &mut Page, restored: &Restored) {
     let others = String::from_iter(others.map(|(number, noun)| format!("{}, ", count(number, noun))));
     let mut text = format!("{verb} {topics}, {others}{acls} and {offsets}.");
     if restored.existing_offsets > 0 || (restored.offsets > 0 && !page.tense("", "preview").is_empty()) {
-        text += " Groups keep the offsets that they have in this cluster.";
+        text += " Offsets that a group has in this cluster are not replaced.";
     }
     if restored.topics.iter().any(|topic| topic.action == Action::Restore && topic.copy_of.is_none()) {
-        text += " Records after the last offsets are lost, and new records get their offsets.";
+        let mut with_records = restored
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .filter(|it| it.end_offset > 0)
+            .peekable();
+        if with_records.peek().is_none() || with_records.any(|it| !it.is_final) {
+            text += " Records after the last offsets are lost, and new records get their offsets.";
+        }
         text += match restored.recovery_point_ms {
             _ if restored.cut_topics.is_some() => {
                 " All partitions and groups continue at the recovery point."

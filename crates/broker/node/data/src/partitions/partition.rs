@@ -79,6 +79,8 @@ pub(super) struct State {
     pub start_bound: Option<i64>,
     /// Whether a [`KeptSegments`] exists for this partition.
     pub keeps_segments: bool,
+    /// Retention deletes nothing before this time.
+    pub retention_from: Mono,
     /// The topic is gone; the log's directory has been given up.
     pub deleted: bool,
     /// The log is being exchanged for its copy in another directory, and appends of clients wait.
@@ -402,6 +404,7 @@ impl State {
             recovery_bound: None,
             start_bound: None,
             keeps_segments: false,
+            retention_from: Mono::ZERO,
             deleted: false,
             holds_appends: false,
             is_linked: false,

@@ -30,7 +30,7 @@ impl Throttles {
     /// When the next records of a partition may be copied; `None`: now.
     pub fn copy_at(&self, partition: &Partition, broker: i32, now: Mono) -> Option<Mono> {
         let at = self.copied.lock().wait_until(now)?;
-        partition.config().follower_throttled.contains(partition.id.partition, broker).then_some(at)
+        partition.config().throttled.followers.contains(partition.id.partition, broker).then_some(at)
     }
 
     /// Counts bytes for a follower that is throttled; see [`Partition::throttles`].

@@ -17,6 +17,7 @@ pub fn failures(common: &Common) -> Vec<Failure> {
     let settings = common.settings();
     let image = common.image.get();
     let mut failures = of_node(&settings);
+    failures.extend(held_retention(common));
     for found in &not_applied(&image, &settings) {
         let level = if matches!(found, NotApplied::Acls { .. }) { Level::Warning } else { Level::Notice };
         failures.push(Failure::new(found.subject(), found, sentence(&found.advice())).at_level(level));
@@ -82,7 +83,7 @@ fn is_name(text: &str) -> bool {
 
 pub fn of_topics(common: &Common) -> Vec<Failure> {
     let mut failures = of_replicas(common);
-    failures.extend(held_retention(common).into_iter().chain(losing_catalogue(common)));
+    failures.extend(losing_catalogue(common));
     failures
 }
 

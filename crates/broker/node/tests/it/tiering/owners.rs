@@ -83,17 +83,21 @@ fn pass_together(nodes: [&mut Tiered; 2], seconds: i64) {
 
 #[test]
 fn a_copy_of_the_disks_only_reads_while_the_original_runs() {
-    for delete in DELETIONS {
+    for (delete, restarts) in DELETIONS.into_iter().zip([false, true, false, true]) {
         let (mut original, written) =
             Tiered::with_remote_records(&[URL, BACKUP, ("klamm.remote.backup.window.ms", "0")]);
         let mut sim = original.sim.another_process();
         sim.machine.disk = original.sim.machine.disk.fork();
         original.append(1);
-        original.pass(TIERING_MS);
+        if restarts {
+            original.sim.stop();
+            original.start();
+        }
+        original.pass(if restarts { 1_500 } else { TIERING_MS });
         sim.now = original.sim.now;
         sim.start().unwrap_or_else(|fault| panic!("{fault}"));
         let mut copy = Tiered { client: Client::new(&sim), sim };
-        pass_together([&mut original, &mut copy], 6);
+        pass_together([&mut original, &mut copy], 9);
         assert!(copy.log().contains("another process writes to the store as this broker"));
         assert!(!original.log().contains("another process"));
         assert_eq!(copy.sim.store.counts.puts, 0);

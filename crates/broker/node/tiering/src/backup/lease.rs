@@ -10,9 +10,9 @@ use std::sync::atomic::Ordering;
 
 use klamm_base::Uuid;
 use klamm_node_host::events::RemoteFault;
-use klamm_remote::backup::REFRESH_MS;
 use klamm_remote::backup::sealing::Key;
 use klamm_remote::backup::writer::{Writer, object_name};
+use klamm_remote::backup::{CLUSTER_OBJECT, REFRESH_MS, SavedCluster};
 
 use super::context::Backup;
 
@@ -41,6 +41,34 @@ struct Other {
 }
 
 impl Other {
+    async fn new(backup: &Backup, writer: Writer, time_ms: i64) -> Result<Other, RemoteFault> {
+        let common = &backup.replicas.common;
+        let interval_ms = writer.interval_ms.unwrap_or(0);
+        let is_recent = |time_ms: i64| {
+            backup.now_ms().saturating_sub(time_ms) <= interval_ms.saturating_mul(QUIET_INTERVALS + 1)
+        };
+        let own = common.image.get().cluster.broker(common.node_id).map(|it| (it.epoch, it.incarnation_id));
+        // After a restart, the new registration follows all that the last process has seen.
+        let mut is_ahead = is_recent(time_ms) && writer.metadata_offset >= own.map(|(epoch, _)| epoch);
+        // An original that has just been restarted is still watching too, but the list of topics has its new process.
+        let list = backup.get(backup.key_of(CLUSTER_OBJECT)).await?;
+        if let Some((list, time_ms)) = list.and_then(|object| SavedCluster::decode(&object).ok()) {
+            is_ahead |= is_recent(time_ms) && !list.is_continued_by(i64::MAX, own.into_iter());
+        }
+        Ok(Other { time_ms, interval_ms, writes: 0, quiet_ms: 0, is_ahead })
+    }
+
+    /// Takes the time in its object, if a round of this length has found that.
+    fn observe(&mut self, time_ms: Option<i64>, round_ms: i64) {
+        let Some(time_ms) = time_ms.filter(|time_ms| *time_ms != self.time_ms) else {
+            self.quiet_ms += round_ms;
+            return;
+        };
+        self.writes += u32::from(time_ms > self.time_ms);
+        self.time_ms = time_ms;
+        self.quiet_ms = 0;
+    }
+
     /// One write may be the last one before a restart, which has arrived late.
     fn is_running(&self) -> bool {
         self.writes > 1
@@ -66,7 +94,13 @@ impl Lease {
         let found = read(backup, common.node_id).await;
         // The other process may be unable to write for the same reason.
         self.other.iter_mut().filter(|_| found.is_err()).for_each(|other| other.quiet_ms = 0);
-        self.observe(backup, found?);
+        let found =
+            found?.filter(|(writer, _)| writer.process.is_some_and(|process| process != self.process));
+        match (&mut self.other, found) {
+            (Some(other), found) => other.observe(found.map(|(_, time_ms)| time_ms), backup.interval_ms),
+            (None, Some((writer, time_ms))) => self.other = Some(Other::new(backup, writer, time_ms).await?),
+            (None, None) => {}
+        }
         self.other.take_if(|other| other.has_ended());
         let has_twin = self.other.as_ref().is_some_and(Other::is_running);
         backup.storage.has_twin.store(has_twin, Ordering::Relaxed);
@@ -88,30 +122,6 @@ impl Lease {
             .put(backup.key_of(&object_name(common.node_id)), own.encode().into_object(backup.now_ms()))
             .await?;
         Ok(true)
-    }
-
-    fn observe(&mut self, backup: &Backup, found: Option<(Writer, i64)>) {
-        let foreign =
-            found.filter(|(writer, _)| writer.process.is_some_and(|process| process != self.process));
-        match (&mut self.other, foreign) {
-            (Some(other), Some((_, time_ms))) if time_ms != other.time_ms => {
-                other.writes += u32::from(time_ms > other.time_ms);
-                other.time_ms = time_ms;
-                other.quiet_ms = 0;
-            }
-            (Some(other), _) => other.quiet_ms += backup.interval_ms,
-            (None, Some((writer, time_ms))) => {
-                let common = &backup.replicas.common;
-                let interval_ms = writer.interval_ms.unwrap_or(0);
-                let is_recent =
-                    backup.now_ms().saturating_sub(time_ms) <= interval_ms.saturating_mul(QUIET_INTERVALS);
-                // After a restart, the new registration follows all that the last process has seen.
-                let epoch = common.image.get().cluster.broker(common.node_id).map(|broker| broker.epoch);
-                let is_ahead = is_recent && writer.metadata_offset >= epoch;
-                self.other = Some(Other { time_ms, interval_ms, writes: 0, quiet_ms: 0, is_ahead });
-            }
-            (None, None) => {}
-        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use klamm_base::Uuid;
+use klamm_base::{Mono, Uuid};
 use klamm_log::Retention;
 use klamm_metadata::image::TopicImage;
 use klamm_metadata::{Counted, MetadataImage};
@@ -18,6 +18,8 @@ use klamm_settings::{Settings, TopicConfig};
 
 /// Maximum number of topics that a message names.
 const NAMED_MAX: usize = 5;
+/// Maximum time for which a shorter retention waits for the backup. Its purpose may be to free a disk.
+const RETENTION_WAIT_MS_MAX: i64 = 300_000;
 
 /// All topics but the internal ones.
 #[derive(Default)]
@@ -53,6 +55,25 @@ impl Topics {
     /// The topics whose records can be restored, from segments or from the backup.
     pub fn restorable(&self) -> impl Iterator<Item = &SavedTopic> {
         self.by_id.values().filter(|topic| topic.is_tiered || topic.has_records)
+    }
+}
+
+/// Gives the backup the time to save a partition before a shorter retention deletes its records, which may be a mistake.
+/// Call it before the partition gets these settings.
+pub fn note_settings(replicas: &LocalReplicas, partition: &Partition, new: &TopicConfig, now: Mono) {
+    let Some(storage) = replicas.remote().filter(|storage| storage.backup.lock().count() > 0) else { return };
+    let old = partition.config();
+    let is_lower = |new: i64, old: i64| new >= 0 && (old < 0 || new < old);
+    let deletes_more = !old.cleanup_delete
+        || is_lower(new.retention_ms, old.retention_ms)
+        || is_lower(new.retention_bytes, old.retention_bytes);
+    if new.cleanup_delete
+        && deletes_more
+        && saves_records(&partition.topic, &old, &replicas.common.settings())
+    {
+        // The next round begins within an interval, and needs some time.
+        let wait_ms = storage.settings().backup_interval_ms.saturating_mul(3) / 2;
+        partition.postpone_retention(now.plus_ms(wait_ms.min(RETENTION_WAIT_MS_MAX)));
     }
 }
 

@@ -57,7 +57,7 @@ impl Partition {
 
     /// Whether `leader.replication.throttled.rate` applies to what this leader sends to a follower.
     pub fn throttles(&self, follower: i32) -> bool {
-        let is_listed = self.config().leader_throttled.contains(self.id.partition, self.local_id);
+        let is_listed = self.config().throttled.leaders.contains(self.id.partition, self.local_id);
         is_listed && !self.is_in_sync(follower)
     }
 

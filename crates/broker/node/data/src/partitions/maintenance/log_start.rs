@@ -12,7 +12,7 @@
 use std::sync::Arc;
 
 use klamm_base::owned::MutexGuard;
-use klamm_base::{ErrorCode, Now};
+use klamm_base::{ErrorCode, Mono, Now};
 use klamm_log::{Checkpoint, DeletedSegments, LocalExpiry, LogFault, ReadError};
 use klamm_node_host::events::EventLog;
 use klamm_node_host::waiting::gather::Wakes;
@@ -94,6 +94,11 @@ impl Partition {
         self.lock().log.ends().local_log_start
     }
 
+    /// Keeps retention from deleting records before a time.
+    pub fn postpone_retention(&self, until: Mono) {
+        self.lock().retention_from = until;
+    }
+
     /// The claimed log start, while the log begins before it.
     fn claimed_start(&self) -> Option<NewStart> {
         let state = self.lock();
@@ -145,6 +150,7 @@ impl Partition {
         let (view, config, high_watermark, truncations) = {
             let state = self.lock();
             if state.keeps_segments
+                || now.mono < state.retention_from
                 || state.check_log().is_err()
                 || state.log.config().local_retention.is_some()
             {
