@@ -100,3 +100,22 @@ fn a_store_of_an_earlier_version_is_restored() {
     assert_eq!(new.ok("record consume table --format %k=%v"), "a=one");
     assert_eq!(committed(&new, "behind"), 1);
 }
+
+#[test]
+fn a_new_schema_does_not_get_the_id_of_one_that_the_backup_lacks() {
+    let store = TempDir::new().unwrap();
+    let register = |dev: &Dev, schema: &str| {
+        dev.file("schema.avsc", schema);
+        dev.ok("schema register orders-value schema.avsc")
+    };
+    let old = cluster(store.path(), "--override klamm.remote.backup.topics=none");
+    assert!(register(&old, r#""string""#).trim_end().ends_with("id 1"));
+    super::tiered_orders(&old, store.path());
+    super::wait_for(store.path(), r#""name":"_schemas""#);
+    drop(old);
+
+    let new = cluster(store.path(), "");
+    let ran = new.run(&format!("{} --yes --take-over", restore_line(&new, store.path())));
+    assert!([0, 3].contains(&ran.status), "{ran:?}");
+    assert!(register(&new, r#""long""#).trim_end().ends_with("id 1000001"));
+}

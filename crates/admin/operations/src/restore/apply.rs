@@ -96,14 +96,22 @@ impl Survey {
         }
     }
 
-    /// Whether a new cluster with a registry gets records, and the store has no schemas that a later run could add.
+    /// Whether a new cluster gets records, and the store has no schemas that a later run could add. Without a backup, only
+    /// the topic in the new cluster shows that a registry is used.
     fn loses_schemas(&self, topic: &str) -> bool {
-        let saved = self.backup.as_ref().and_then(|it| it.cluster.topics.iter().find(|it| it.name == topic));
-        let is_unsaved = self.backup.is_none() || saved.is_some_and(|topic| !topic.has_records);
-        is_unsaved
-            && self.in_use.is_empty()
-            && !self.uses_own_backup()
-            && self.target.topics.contains_key(topic)
+        let is_unsaved = match &self.backup {
+            Some(backup) => backup.cluster.topics.iter().any(|it| it.name == topic && !it.has_records),
+            None => self.target.topics.contains_key(topic),
+        };
+        is_unsaved && self.in_use.is_empty() && !self.uses_own_backup()
+    }
+
+    async fn skip_unknown_ids(&self, cluster: &Cluster, topic: &str) -> Result<()> {
+        if !self.target.topics.contains_key(topic) {
+            let factors = self.plan.topics.iter().map(|topic| topic.replication_factor);
+            schemas::create_topic(cluster, topic, factors.max().unwrap_or(-1)).await?;
+        }
+        schemas::skip_ids(cluster, topic, schemas::UNKNOWN_IDS).await
     }
 
     /// Appends the records of the backup, sets the log starts, and ends the open transactions.
@@ -163,7 +171,7 @@ impl Survey {
         if changed.iter().any(|it| &*it.id.topic == schemas) {
             outcome.failures.extend(schemas::skip_ids(cluster, schemas, schemas::SKIPPED_IDS).await.err());
         } else if self.loses_schemas(schemas) {
-            outcome.failures.extend(schemas::skip_ids(cluster, schemas, schemas::UNKNOWN_IDS).await.err());
+            outcome.failures.extend(self.skip_unknown_ids(cluster, schemas).await.err());
         }
         Ok(())
     }

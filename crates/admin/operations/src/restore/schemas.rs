@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use klamm_client_core::{Cluster, TopicPartition};
+use klamm_client_core::admin::topics::{CreatableTopic, CreatableTopicConfig, create_topics};
+use klamm_client_core::{Cluster, ErrorCode, TopicPartition};
 use klamm_records::{BatchBuilder, BatchOptions, Scratch};
 use klamm_remote::METADATA_TOPIC;
 use serde_json::{Value, json};
@@ -26,6 +27,25 @@ pub const UNKNOWN_IDS: i32 = 1_000_000;
 /// Klamm's registry takes the version in a deletion of this subject as the highest id of its context.
 const HIGHEST_ID: &str = "__highest_schema_id";
 const PLACEHOLDER: &str = r#"{"type":"record","name":"KlammSkippedIds","fields":[]}"#;
+
+/// Creates the topic as a registry does, unless one has just done so.
+pub async fn create_topic(cluster: &Cluster, name: &str, replication_factor: i16) -> Result<()> {
+    let compact =
+        CreatableTopicConfig { name: "cleanup.policy".to_owned(), value: Some("compact".to_owned()) };
+    let topic = CreatableTopic {
+        name: name.to_owned(),
+        num_partitions: 1,
+        replication_factor,
+        configs: vec![compact],
+        ..Default::default()
+    };
+    match create_topics(cluster, vec![topic], false).await?.into_iter().find_map(|(_, result)| result.err()) {
+        Some(fault) if fault.error_code() != Some(ErrorCode::TopicAlreadyExists) => {
+            Err(refusal(fault, format!("cannot create topic {name}"), "Create on the topic"))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Skips the next `count` ids of each context, once for each cluster.
 pub async fn skip_ids(cluster: &Cluster, topic: &str, count: i32) -> Result<()> {
