@@ -106,7 +106,7 @@ fn a_new_schema_does_not_get_the_id_of_one_that_the_backup_lacks() {
     let store = TempDir::new().unwrap();
     let register = |dev: &Dev, schema: &str| {
         dev.file("schema.avsc", schema);
-        dev.ok("schema register orders-value schema.avsc")
+        dev.ok("schema register payments-value schema.avsc")
     };
     let old = cluster(store.path(), "--override klamm.remote.backup.topics=none");
     assert!(register(&old, r#""string""#).trim_end().ends_with("id 1"));
