@@ -1,6 +1,7 @@
 //! Two clusters with the same topic id and catalogue on one store.
 
 use klamm_base::Uuid;
+use klamm_base::rng::SeededRng;
 use klamm_remote::backup::owner::Owner;
 use klamm_remote::backup::writer::Writer;
 use klamm_remote::{Layout, StoreRequest};
@@ -88,6 +89,8 @@ fn a_copy_of_the_disks_only_reads_while_the_original_runs() {
             Tiered::with_remote_records(&[URL, BACKUP, ("klamm.remote.backup.window.ms", "0")]);
         let mut sim = original.sim.another_process();
         sim.machine.disk = original.sim.machine.disk.fork();
+        // Otherwise both would choose the same random ids after their starts.
+        sim.rng = SeededRng::new(2);
         original.append(1);
         if restarts {
             original.sim.stop();
