@@ -117,7 +117,7 @@ fn erasures(input: Input<'_>) -> Accepted {
 }
 
 fn writer(input: Input<'_>) -> Accepted {
-    round_trip(input.rest(), Writer::decode, |writer| writer.encode().into_object(0))
+    round_trip(input.rest(), Writer::decode, |(writer, time_ms)| writer.encode().into_object(*time_ms))
 }
 
 /// The chunks are then used as a new leader uses them.

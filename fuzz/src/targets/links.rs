@@ -1,6 +1,5 @@
 //! Links: what they store in the target, and what they make of the responses of a source.
 
-use klamm_recovery::progress::Progress;
 use klamm_base::{Mono, Now};
 use klamm_config::Properties;
 use klamm_link::batches::{self, Batch};
@@ -11,6 +10,7 @@ use klamm_link::selection::Selection;
 use klamm_link::topic::{ENDED, LINKED, TopicLink};
 use klamm_link::{definition, producer_id};
 use klamm_records::{BatchBuilder, BatchOptions, BatchView, Limits, Scratch};
+use klamm_recovery::progress::Progress;
 use klamm_wire::link::LinkDefinition;
 
 use super::records::seal_all;
@@ -118,7 +118,7 @@ fn rounds(mut input: Input<'_>) -> Accepted {
         time_ms += i64::from(input.short());
         let partition = i32::from(input.byte().cast_signed());
         let progress = Progress::at(input.long());
-        let offset = GroupOffset { topic: "t".to_owned(), partition, progress, metadata: None };
+        let offset = GroupOffset { topic: "t".to_owned(), partition, progress, metadata: None, inferred: 0 };
         let span = Span { log_start: input.long(), watermark: input.long() };
         let seen = Observation {
             time_ms,
