@@ -22,7 +22,7 @@ pub fn failure_of(subject: impl Display, event: &RemoteEvent) -> Failure {
         _ if stops_consumers => Level::Critical,
         // A rolling restart that changes the secret waits for a healthy cluster after each broker.
         RemoteEvent::Backup(BackupEvent::OtherSecret { .. }) => Level::Notice,
-        // Nothing can be repaired. They matter only to someone who wants the records back.
+        // These events are in the past, so no action ends them. They affect only restores.
         RemoteEvent::Backup(
             BackupEvent::Diverged { .. } | BackupEvent::NoFinalHead { .. } | BackupEvent::DamagedPack(_),
         ) => Level::Notice,
