@@ -46,6 +46,12 @@ pub struct Retention {
 
 impl Retention {
     pub const UNLIMITED: Retention = Retention { ms: -1, bytes: -1 };
+
+    /// Whether it may delete records that `other` keeps.
+    pub fn is_below(self, other: Retention) -> bool {
+        let is_lower = |own: i64, other: i64| own >= 0 && (other < 0 || own < other);
+        is_lower(self.ms, other.ms) || is_lower(self.bytes, other.bytes)
+    }
 }
 
 impl LogConfig {

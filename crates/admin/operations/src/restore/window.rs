@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_remote::backup::journal::Journal;
-use klamm_remote::backup::window::{HISTORY, Kind};
+use klamm_remote::backup::window::{HISTORY, Kind, retention_wait_ms};
 use klamm_remote::backup::{self, SavedCluster, SavedTopic};
 use klamm_remote::restore::{Inventory, Selection};
 use klamm_settings::remote::StoreSettings;
@@ -36,7 +36,7 @@ pub struct BackupWindow {
 /// A difference between two saved lists of topics and ACLs.
 #[derive(Clone, Debug, Serialize)]
 pub struct ClusterChange {
-    /// A time at which the backup has the last round before the change.
+    /// A time at which the backup has the last round before the change, or before its effect.
     pub before_ms: i64,
     /// When the backup noted it.
     pub noted_ms: i64,
@@ -120,9 +120,30 @@ async fn changes(store: &Reader, backup: &Backup) -> Result<Vec<ClusterChange>> 
             topic,
             what,
         }));
+        let after_ms = noted_ms + interval_ms / 2;
+        if retention_wait_ms(interval_ms) >= interval_ms * 3 / 2 && after_ms <= backup.read_ms {
+            let what = "not yet shortened, and with the last records; needs --unlimited-retention";
+            changes.extend(before.iter().flat_map(|before| shortened(before, &cluster)).map(|name| {
+                ClusterChange { before_ms: after_ms, noted_ms, topic: Some(name), what: what.to_owned() }
+            }));
+        }
         before = Some(cluster);
     }
     Ok(changes)
+}
+
+/// The saved topics that have got a shorter retention. It waits for the round that has noted it.
+fn shortened(before: &SavedCluster, after: &SavedCluster) -> Vec<String> {
+    let old = BTreeMap::from_iter(before.topics.iter().map(|topic| (topic.id, topic.retention)));
+    let is_shorter =
+        |topic: &&SavedTopic| old.get(&topic.id).is_some_and(|old| topic.retention.is_below(*old));
+    after
+        .topics
+        .iter()
+        .filter(|topic| topic.has_records)
+        .filter(is_shorter)
+        .map(|it| it.name.clone())
+        .collect()
 }
 
 fn differences(before: &SavedCluster, after: &SavedCluster) -> Vec<(Option<String>, String)> {

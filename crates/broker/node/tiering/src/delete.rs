@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use klamm_base::Uuid;
+use klamm_log::Retention;
 use klamm_node_data::partitions::Partition;
 use klamm_node_data::partitions::tiered::{Tiered, TieredRole};
 use klamm_node_host::events::{RemoteEvent, RemoteFault};
@@ -92,7 +93,8 @@ pub async fn expired(
     let Tiered { leader_epoch, log_start, high_watermark, .. } = replica;
     let local_start = replica.view.log_start();
     let now_ms = context.replicas.common.host.clock.wall_ms();
-    let retention = replica.config.retention();
+    let is_postponed = partition.is_retention_postponed(context.replicas.common.host.clock.mono());
+    let retention = if is_postponed { Retention::UNLIMITED } else { replica.config.retention() };
     let expiry = Expiry {
         segments: &all,
         history: &replica.history,

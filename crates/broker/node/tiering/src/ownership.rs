@@ -26,7 +26,10 @@ pub async fn check(
     }
 }
 
-/// Fails if this broker is a copy of one that is running.
+/// Fails if this broker is, or may be, a copy of one that is running.
 pub fn check_twin(storage: &RemoteStorage) -> Result<(), RemoteFault> {
-    if storage.has_twin.load(Ordering::Relaxed) { Err(RemoteFault::Twin) } else { Ok(()) }
+    if storage.has_twin.load(Ordering::Relaxed) {
+        return Err(RemoteFault::Twin);
+    }
+    if storage.suspects_twin.load(Ordering::Relaxed) { Err(RemoteFault::Outdated) } else { Ok(()) }
 }

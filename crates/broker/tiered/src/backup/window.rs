@@ -19,6 +19,13 @@ pub const HISTORY: &str = "history/";
 const GRACE_MS: i64 = 3_600_000;
 /// Number of a broker's latest points that a restore reads without omitting any.
 const RECENT_POINTS: usize = 4;
+/// Maximum time for which a shorter retention waits for the backup. Its purpose may be to free a disk.
+const RETENTION_WAIT_MS_MAX: i64 = 300_000;
+
+/// The time for which a shorter retention waits. The next round begins within an interval, and needs some time.
+pub fn retention_wait_ms(interval_ms: i64) -> i64 {
+    (interval_ms.saturating_mul(3) / 2).min(RETENTION_WAIT_MS_MAX)
+}
 
 /// No state before this time is needed any more.
 pub fn horizon_ms(window_ms: i64, now_ms: i64) -> i64 {

@@ -135,3 +135,34 @@ fn a_restart_is_not_taken_for_a_copy() {
     assert_ne!(lease(&node), before);
     assert!(!node.log().contains("another process"));
 }
+
+/// An original, and a copy of its older disks that has just been started.
+fn original_and_copy() -> (Tiered, Tiered) {
+    let (mut original, _) =
+        Tiered::with_remote_records(&[URL, BACKUP, ("klamm.remote.backup.window.ms", "0")]);
+    let mut sim = original.sim.another_process();
+    sim.machine.disk = original.sim.machine.disk.fork();
+    sim.rng = SeededRng::new(2);
+    original.append(1);
+    original.pass(TIERING_MS);
+    sim.now = original.sim.now;
+    sim.store.objects = original.sim.store.objects.clone();
+    sim.start().unwrap_or_else(|fault| panic!("{fault}"));
+    (original, Tiered { client: Client::new(&sim), sim })
+}
+
+#[test]
+fn a_suspected_copy_changes_nothing_and_lets_a_restarted_original_go_first() {
+    for delete in DELETIONS {
+        let (mut original, mut copy) = original_and_copy();
+        original.sim.stop();
+        copy.pass(1_500);
+        delete(&mut copy);
+        copy.pass(2_000);
+        original.sim.now = copy.sim.now;
+        original.start();
+        pass_together([&mut original, &mut copy], 20);
+        assert!(!original.log().contains("another process"));
+        assert_eq!([copy.sim.store.counts.puts, copy.sim.store.counts.deletes], [0, 0]);
+    }
+}

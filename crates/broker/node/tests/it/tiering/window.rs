@@ -301,3 +301,14 @@ fn a_shorter_retention_waits_for_the_next_round() {
     node.pass(30_000);
     assert_eq!(node.starts(), (2, 2));
 }
+
+#[test]
+fn a_shorter_retention_of_a_tiered_topic_waits_too() {
+    let mut node = Tiered::new(&[URL, ("klamm.remote.backup.interval.ms", "60000")], &[]);
+    node.tier(10);
+    node.configure(&[("retention.ms", "20000")]);
+    node.pass(85_000);
+    assert_eq!(node.starts(), (0, 20));
+    node.pass(TIERING_MS);
+    assert_eq!(node.starts(), (20, 20));
+}

@@ -18,6 +18,8 @@ use super::context::Backup;
 
 /// Number of intervals without a write after which the earlier process is taken to have ended.
 const QUIET_INTERVALS: i64 = 3;
+/// The same if it has had newer metadata. An original that is being restarted must get its lease back first.
+const AHEAD_QUIET_INTERVALS: i64 = 10;
 /// The same time for a process that was seen running. A copy must not take over while the original is restarted.
 const TWIN_QUIET_MS: i64 = REFRESH_MS;
 
@@ -75,7 +77,8 @@ impl Other {
     }
 
     fn has_ended(&self) -> bool {
-        let needed_ms = self.interval_ms.saturating_mul(QUIET_INTERVALS);
+        let intervals = if self.is_ahead { AHEAD_QUIET_INTERVALS } else { QUIET_INTERVALS };
+        let needed_ms = self.interval_ms.saturating_mul(intervals);
         self.quiet_ms >= if self.is_running() { needed_ms.max(TWIN_QUIET_MS) } else { needed_ms }
     }
 }
@@ -104,10 +107,12 @@ impl Lease {
         self.other.take_if(|other| other.has_ended());
         let has_twin = self.other.as_ref().is_some_and(Other::is_running);
         backup.storage.has_twin.store(has_twin, Ordering::Relaxed);
+        let is_suspected = self.other.as_ref().is_some_and(|other| other.is_ahead || other.writes > 0);
+        backup.storage.suspects_twin.store(is_suspected, Ordering::Relaxed);
         self.is_held = self.other.is_none();
         match &self.other {
             Some(_) if has_twin => return Err(RemoteFault::Twin),
-            Some(other) => return Ok(!other.is_ahead && other.writes == 0),
+            Some(_) => return Ok(!is_suspected),
             // A broker that the controller has replaced must not look alive to its successor.
             None if !common.has_current_image() => return Ok(true),
             None => {}

@@ -13,13 +13,12 @@ use klamm_node_host::internal_topics::is_internal;
 use klamm_recovery::topics::has_repartition_name;
 use klamm_remote::METADATA_TOPIC;
 use klamm_remote::backup::SavedTopic;
+use klamm_remote::backup::window::retention_wait_ms;
 use klamm_settings::remote::BackupTopics;
 use klamm_settings::{Settings, TopicConfig};
 
 /// Maximum number of topics that a message names.
 const NAMED_MAX: usize = 5;
-/// Maximum time for which a shorter retention waits for the backup. Its purpose may be to free a disk.
-const RETENTION_WAIT_MS_MAX: i64 = 300_000;
 
 /// All topics but the internal ones.
 #[derive(Default)]
@@ -61,20 +60,19 @@ impl Topics {
 /// Gives the backup the time to save a partition before a shorter retention deletes its records, which may be a mistake.
 /// Call it before the partition gets these settings.
 pub fn note_settings(replicas: &LocalReplicas, partition: &Partition, new: &TopicConfig, now: Mono) {
-    let Some(storage) = replicas.remote().filter(|storage| storage.backup.lock().count() > 0) else { return };
+    let Some(storage) = replicas.remote() else { return };
     let old = partition.config();
-    let is_lower = |new: i64, old: i64| new >= 0 && (old < 0 || new < old);
-    let deletes_more = !old.cleanup_delete
-        || is_lower(new.retention_ms, old.retention_ms)
-        || is_lower(new.retention_bytes, old.retention_bytes);
+    let deletes_more = !old.cleanup_delete || retention(new).is_below(retention(&old));
     if new.cleanup_delete
         && deletes_more
         && saves_records(&partition.topic, &old, &replicas.common.settings())
     {
-        // The next round begins within an interval, and needs some time.
-        let wait_ms = storage.settings().backup_interval_ms.saturating_mul(3) / 2;
-        partition.postpone_retention(now.plus_ms(wait_ms.min(RETENTION_WAIT_MS_MAX)));
+        partition.postpone_retention(now.plus_ms(retention_wait_ms(storage.settings().backup_interval_ms)));
     }
+}
+
+fn retention(config: &TopicConfig) -> Retention {
+    Retention { ms: config.retention_ms, bytes: config.retention_bytes }
 }
 
 fn saves_records(name: &str, config: &TopicConfig, settings: &Settings) -> bool {
@@ -115,6 +113,6 @@ fn saved_topic(topic: &TopicImage, image: &MetadataImage, settings: &Settings) -
         is_tiered: config.tiering.is_enabled,
         has_records: saves_records(&topic.name, &config, settings),
         settings: saved,
-        retention: Retention { ms: config.retention_ms, bytes: config.retention_bytes },
+        retention: retention(&config),
     }
 }

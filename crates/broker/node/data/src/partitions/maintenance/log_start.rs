@@ -99,6 +99,10 @@ impl Partition {
         self.lock().retention_from = until;
     }
 
+    pub fn is_retention_postponed(&self, now: Mono) -> bool {
+        now < self.lock().retention_from
+    }
+
     /// The claimed log start, while the log begins before it.
     fn claimed_start(&self) -> Option<NewStart> {
         let state = self.lock();

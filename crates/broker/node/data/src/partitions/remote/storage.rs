@@ -48,6 +48,8 @@ pub struct RemoteStorage {
     pub delays_snapshots: AtomicBool,
     /// Whether another process writes to the store as this broker. This one then changes nothing there.
     pub has_twin: AtomicBool,
+    /// There are signs of such a process, and the next rounds of the backup will tell.
+    pub suspects_twin: AtomicBool,
     catalogue_readers: Mutex<BTreeMap<TopicIdPartition, Arc<CatalogueReader>>>,
     settings: RwLock<Arc<RemoteSettings>>,
     failures: Mutex<LoggedFailures>,
@@ -81,6 +83,7 @@ impl RemoteStorage {
             loads_ended: AtomicU64::new(0),
             delays_snapshots: AtomicBool::new(false),
             has_twin: AtomicBool::new(false),
+            suspects_twin: AtomicBool::new(false),
             copy_quota: Mutex::default(),
             backup: Mutex::default(),
             copies: Permits::default(),
