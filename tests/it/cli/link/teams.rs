@@ -230,3 +230,14 @@ fn the_link_of_another_team_leaves_the_rights_of_a_moved_one_alone() {
     let warnings = target.run("link set orders --replace-acls --dry-run").stderr;
     assert!(!warnings.contains("User:bank"), "{warnings}");
 }
+
+#[test]
+fn the_retention_of_a_copy_is_released_at_its_source() {
+    let source = source("");
+    source.ok("config set topic orders klamm.retention.hold=true --yes");
+    let target = target(&source, "--topic orders");
+    let release = "backup release --yes -o json";
+    assert_has(&target.ok(release), "a link copies the hold of orders");
+    source.ok(release);
+    target.until(release, |text| !text.contains("orders"));
+}

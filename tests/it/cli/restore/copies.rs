@@ -133,7 +133,9 @@ async fn a_gap_grows_if_its_open_transactions_need_more_offsets() {
     let store = TempDir::new().unwrap();
     let store = store.path();
     let dev = cluster(store, ALL);
-    dev.ok("topic create orders");
+    // The records of a tiered topic are not encrypted.
+    dev.ok("topic create orders -c remote.storage.enable=true");
+    assert_eq!(dev.run_with_input("user create ann --password-stdin", "a-password").status, 0);
     let mut open = Vec::new();
     for id in ["a", "b"] {
         let config = Config::from_file(dev.dir().join("client.properties")).unwrap();
@@ -157,33 +159,103 @@ async fn a_gap_grows_if_its_open_transactions_need_more_offsets() {
     std::fs::remove_file(&chunks(store)[1]).unwrap();
 
     let new = cluster(store, ALL);
+    // A run without the secret of the users is not finished, so the next one reports its losses again.
+    let first = new.fails(&format!("restore --from '{}' --yes --take-over", store.display()));
+    assert!(first.contains("the offsets 3 to 3 of orders-0 are left out"), "{first}");
     let outcome = restore_with_losses(&new, &format!("{} --yes --take-over", restore_line(&new, store)));
     assert_eq!(outcome["topics"][0]["partitions"][0]["gaps"], json!([[2, 2], [3, 3]]), "{outcome}");
     assert_eq!([committed_offsets(&new), offsets(&new)], ["4 ", "0 1 4 "]);
 }
 
 #[tokio::test]
-async fn a_missing_segment_does_not_commit_aborted_records() {
+async fn a_second_run_continues_after_an_abort_at_a_gap() {
     let store = TempDir::new().unwrap();
     let store = store.path();
-    let dev = cluster(store, "--override klamm.remote.backup.topics=none");
+    let dev = cluster(store, ALL);
+    dev.ok("topic create orders");
+    let mut open = super::write(&dev, "a", &"v".repeat(300_000)).await;
+    crate::process::eventually("the record is in a chunk", || chunks(store).len() == 1);
+    open.abort_transaction().await.unwrap();
+    dev.until("transaction list --open -o name", str::is_empty);
+    for _ in 0..3 {
+        write_chunk(&dev, store);
+    }
+    drop(dev);
+    let heads = files(store).into_keys().filter(|path| path.extension().is_some_and(|it| it == "head"));
+    let chunks = chunks(store);
+    for path in heads.rev().skip(1).chain([chunks[1].clone()]) {
+        std::fs::remove_file(path).unwrap();
+    }
+    // The first run stops at the damaged chunk, after its abort and before any later record.
+    let intact = std::fs::read(&chunks[3]).unwrap();
+    std::fs::write(&chunks[3], vec![0; intact.len()]).unwrap();
+    let new = cluster(store, ALL);
+    let restore = format!("{} --yes --take-over", restore_line(&new, store));
+    new.fails(&restore);
+    assert_eq!(new.json("topic describe orders")["partitions"][0]["end_offset"], 2);
+
+    std::fs::write(&chunks[3], intact).unwrap();
+    restore_with_losses(&new, &restore);
+    assert_eq!([committed_offsets(&new), offsets(&new)], ["3 4 ", "0 3 4 "]);
+}
+
+/// Starts a cluster whose store has a segment for each offset of [`write_transactions`].
+async fn tier_transactions(store: &Path) -> Dev {
+    let dev = cluster(store, &ALL.replace("topics=all", "topics=none"));
     dev.ok("topic create orders -c remote.storage.enable=true -c internal.segment.bytes=1000");
     // Each batch has its own segment, because a record and a marker do not fit into one.
     write_transactions(&dev, 900, || ()).await;
     assert_eq!(dev.run_with_input("record produce orders", "v".repeat(900)).status, 0);
     super::wait_for(store, r#""endOffset":5,"#);
     super::wait_for(store, r#""name":"orders""#);
-    drop(dev);
-    for path in
-        files(store).into_keys().filter(|path| path.to_string_lossy().contains("/00000000000000000003-"))
-    {
+    dev
+}
+
+fn remove_segment(store: &Path, start: i64) {
+    let name = format!("/{start:020}-");
+    for path in files(store).into_keys().filter(|path| path.to_string_lossy().contains(&name)) {
         std::fs::remove_file(path).unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_missing_segment_does_not_commit_aborted_records() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    drop(tier_transactions(store).await);
+    remove_segment(store, 3);
 
     let new = cluster(store, "");
-    let outcome = restore_with_losses(&new, &format!("{} --yes --take-over", restore_line(&new, store)));
+    let restore = restore_line(&new, store);
+    let refusal = new.fails(&format!("{restore} --read-only --dir . -- /bin/true"));
+    assert!(refusal.contains("orders-0 at offset 3, where a transaction is open"), "{refusal}");
+    let outcome = restore_with_losses(&new, &format!("{restore} --yes --take-over"));
     assert_eq!(outcome["topics"][0]["copy_of"], "orders", "{outcome}");
     assert_eq!(committed_offsets(&new), "0 4 ");
+}
+
+#[tokio::test]
+async fn a_repair_refuses_segments_whose_abort_is_missing() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    let dev = tier_transactions(store).await;
+    dev.ok("config set topic orders local.retention.ms=1 --yes");
+    crate::process::eventually("the disk lacks the transactions", || {
+        !files(dev.dir()).keys().any(|path| path.ends_with("orders-0/00000000000000000005.log"))
+    });
+    dev.ok("topic delete __remote_log_metadata --yes");
+    let lists = || files(store).into_keys().filter(|path| path.ends_with("cluster.json")).count();
+    crate::process::eventually("the new catalogue has a backup", || lists() == 2);
+    remove_segment(store, 3);
+
+    let restore = format!("{} --yes", restore_line(&dev, store));
+    let refusal = dev.fails(&restore);
+    assert!(
+        refusal.contains("nothing has changed") && refusal.contains("--topic orders --as NAME"),
+        "{refusal}"
+    );
+    restore_with_losses(&dev, &format!("{restore} --topic orders --as NAME"));
+    assert!(dev.ok("record consume NAME --committed --format '%o '").starts_with("0 4 "));
 }
 
 #[test]

@@ -60,7 +60,9 @@ fn a_wrong_retention_of_a_tiered_topic_is_undone_beside_it() {
         window["earliest_ms"].as_u64() < Some(at) && window["window_bytes"].as_u64() > Some(0),
         "{window}"
     );
-    assert!(window["changes"].to_string().contains("retention.ms: 604800000 -> 7"), "{window}");
+    let changes = window["changes"].as_array().unwrap();
+    let place = changes.iter().position(|it| it["what"] == "retention.ms: 604800000 -> 7").unwrap();
+    assert!(changes[place + 1]["what"].as_str().unwrap().ends_with("--unlimited-retention"), "{window}");
     assert!(dev.fails(&format!("{line} --topic orders --at {at} --yes")).contains("--as restores it beside"));
     assert!(
         dev.fails(&format!("{line} --topic orders --at 2h --as old --yes"))
@@ -306,4 +308,31 @@ fn expired_records_stay_until_they_are_released() {
     assert_eq!(dev.json("backup release --yes")["outcome"]["topics"], json!(["existing", "orders"]));
     dev.until("record consume existing", str::is_empty);
     dev.until("cluster health -o json", |text| !text.contains("klamm backup release"));
+}
+
+#[test]
+fn a_hold_of_the_brokers_is_named_and_not_released() {
+    let store = TempDir::new().unwrap();
+    let dev = cluster(store.path(), "--override klamm.retention.hold=true");
+    dev.ok("topic create orders");
+    let outcome = dev.json("backup release --yes")["outcome"].take();
+    assert_eq!(outcome["topics"], json!([]));
+    assert!(outcome["warnings"][0].as_str().unwrap().starts_with("the brokers have"), "{outcome}");
+    dev.until("cluster health -o json", |text| text.contains("the broker has klamm.retention.hold=true"));
+}
+
+#[test]
+fn deleted_schemas_come_back_while_the_registry_is_stopped() {
+    let store = TempDir::new().unwrap();
+    let store = store.path();
+    let dev = cluster(store, ALL);
+    dev.ok(r#"schema register trips-value --text "string""#);
+    let at = saved_time(&dev, store);
+    dev.ok("topic delete _schemas --yes");
+
+    let dev = cluster_on(dev.into_dir(), store, &format!("{ALL} --registry-port off"));
+    dev.run("topic delete _schemas --yes");
+    restore(&dev, store, &format!("--topic _schemas --at {at}"));
+    let dev = cluster_on(dev.into_dir(), store, ALL);
+    dev.until("schema list", |text| text.contains("trips-value"));
 }

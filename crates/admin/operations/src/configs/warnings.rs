@@ -2,6 +2,7 @@
 
 use klamm_client_core::Cluster;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
+use klamm_recovery::topic_settings::RETENTION_HOLD;
 
 use super::describe::Settings;
 use super::outcome::ChangedSetting;
@@ -82,7 +83,7 @@ fn effect(change: &ChangedSetting) -> Option<&'static str> {
         "retention.bytes" if is_lower => Some(SMALLER),
         "cleanup.policy" if gains("compact") => Some(COMPACTS),
         "cleanup.policy" if gains("delete") => Some(DELETES),
-        "klamm.retention.hold" if old == "true" && new != "true" => Some(RELEASED),
+        RETENTION_HOLD if old == "true" && new != "true" => Some(RELEASED),
         "unclean.leader.election.enable" if gains("true") => Some(UNCLEAN),
         _ => None,
     }

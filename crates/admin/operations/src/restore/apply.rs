@@ -133,7 +133,8 @@ impl Survey {
                 .with_remedy("Their logs have the cause. They need the same store as this command.")
         }));
 
-        let behind = Vec::from_iter(changed.iter().filter(|partition| partition.gets_records()));
+        // At a gap, the markers of an interrupted run may have replaced records, which this one must name.
+        let behind = Vec::from_iter(changed.iter().filter(|it| it.gets_records() || !it.gaps.is_empty()));
         let at_gaps = workers::map_large(&behind, progress, "appending records", async |it| {
             Ok((&it.id, self.records(cluster, it).append().await?))
         });

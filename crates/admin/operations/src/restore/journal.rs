@@ -119,6 +119,11 @@ impl Survey {
                 journal.repaired.insert(partition.name.id, self.restored_offsets(partition));
             }
         }
+        for partition in self.partitions.iter().filter(|it| !it.is_copy && self.changes(it)) {
+            let id = partition.name.id;
+            journal.gaps.retain(|(other, _)| *other != id);
+            journal.gaps.extend(partition.gaps.iter().filter(|_| !is_finished).map(|gap| (id, gap.clone())));
+        }
         if is_finished && !journal.finished.is_empty() {
             journal.is_complete |= self.is_complete;
             journal.has_acls |= !self.acls.is_empty();

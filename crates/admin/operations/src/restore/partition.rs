@@ -6,18 +6,19 @@ use std::ops::Range;
 use klamm_client_core::admin::records::{IsolationLevel, OffsetSpec};
 use klamm_client_core::{Cluster, TopicPartition};
 use klamm_remote::backup::cut::SavedCut;
+use klamm_remote::backup::journal::Journal;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, StoredLog, Target};
 use klamm_remote::{METADATA_TOPIC, RemotePartition, RemoteSegment, RemoteSegments, Retention};
 
 use super::backup::{Backup, EXCLUDE};
 use super::catalogue;
 use super::saved_logs::{SavedLog, uncovered};
-use crate::Result;
 use crate::brokers::layout::Layout;
 use crate::brokers::leaders;
 use crate::brokers::offsets;
 use crate::brokers::workers::Progress;
 use crate::cut::Tail;
+use crate::{Fault, FaultKind, Result};
 
 /// The offsets of a partition that the cluster has.
 #[derive(Clone, Copy, Debug)]
@@ -237,6 +238,20 @@ impl PlannedPartition {
         self.stable_end = self.listed.stable_end().max(head.stable_end);
     }
 
+    /// Adds the gaps behind which an interrupted run has continued the log, unless their segments are back.
+    pub fn add_passed_gaps(&mut self, journal: &Journal) {
+        let earlier = journal.gaps.iter().filter(|(id, _)| *id == self.name.id && self.continues_log());
+        let added = || self.listed.segments.iter().map(|segment| segment.start..segment.end);
+        let passed = Vec::from_iter(
+            earlier.flat_map(|(_, gap)| uncovered(gap.start..gap.end.min(self.appends_from), added())),
+        );
+        if !passed.is_empty() {
+            // The rest of a gap that has got its markers must be joined with its beginning.
+            let present = uncovered(0..i64::MAX, self.gaps.drain(..).chain(passed));
+            self.gaps = uncovered(0..i64::MAX, present.into_iter());
+        }
+    }
+
     /// Ends the log at a cut. The `later` segments must not join the catalogue, so their first records are appended instead.
     pub fn end_at(&mut self, cut: i64, later: &[(RemoteSegment, Range<i64>)]) {
         self.offsets.end = cut;
@@ -251,6 +266,28 @@ impl PlannedPartition {
         self.listed.offsets = self.listed.offsets.start.min(self.appends_from)..self.appends_from;
         self.listed.producers.clear();
         self.newer = later.to_vec();
+    }
+
+    /// Fails if a segment that joins the catalogue ends inside a transaction, and the next one is missing. That one may
+    /// have aborted the transaction, and no marker can be added before the end of a log.
+    pub fn check_transactions(&self) -> Result<()> {
+        let listed = &self.listed;
+        let is_torn = |offset: i64| {
+            listed.torn_gaps.contains(&offset)
+                || (offset == listed.offsets.end && listed.stable_end() < offset)
+        };
+        let is_added = |offset: i64| listed.segments.iter().any(|segment| segment.end == offset);
+        let mut starts = self.gaps.iter().map(|gap| gap.start).filter(|start| *start < self.appends_from);
+        let Some(offset) = starts.find(|start| is_torn(*start) && is_added(*start)) else { return Ok(()) };
+        let text = format!(
+            "the store lacks the segment of {} at offset {offset}, where a transaction is open, so consumers could take \
+             aborted records for committed ones",
+            self.id
+        );
+        let topic = &self.id.topic;
+        Err(Fault::new(FaultKind::Conflict, text).with_remedy(format!(
+            "Put the segment back, or restore a copy with `--topic {topic} --as NAME`, which aborts the transaction. {EXCLUDE}"
+        )))
     }
 
     pub fn gets_records(&self) -> bool {

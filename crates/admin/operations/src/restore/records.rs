@@ -47,7 +47,7 @@ impl Records<'_> {
 
     /// Fails unless a log that ends at `end` and the store have the same batch where the shorter of the two ends.
     pub async fn check(&self, end: i64) -> Result<()> {
-        let PlannedPartition { id, name, present, offsets, newer, appends_from, gaps, .. } = self.partition;
+        let PlannedPartition { name, present, offsets, newer, appends_from, gaps, .. } = self.partition;
         let offset = end.min(offsets.end) - 1;
         let saved = self.backup.and_then(|backup| backup.logs.get(&name.id));
         let head = saved.map(|log| &log.head);
@@ -58,14 +58,12 @@ impl Records<'_> {
         if offset < present.map_or(*appends_from, |it| it.local_start) || !(is_supplied || needs_supplied) {
             return Ok(());
         }
-        let fetched = batches::fetch(self.cluster, id, offset).await;
-        let fetched =
-            fetched.map_err(|fault| refusal(fault, format!("cannot read {id}"), "Read on the topic"))?;
+        let fetched = self.fetch(offset).await?;
         let own = BatchView::parse(&fetched)
             .ok()
             .filter(|it| it.header().base_offset <= offset && it.header().record_count > 0);
         let stored = self.supply(offset).next().await?.filter(|(header, _)| header.base_offset <= offset);
-        // An interrupted run may have aborted a transaction at a gap. The plan lacks the gaps before the end of the log.
+        // An interrupted run may have aborted a transaction at a gap.
         let has_gaps = !gaps.is_empty() || saved.is_some_and(|log| !log.gaps.is_empty());
         let is_marker = own.as_ref().is_some_and(|own| own.header().attributes.is_control());
         if is_marker && !self.is_original && (stored.is_none() || has_gaps) {
@@ -92,25 +90,55 @@ impl Records<'_> {
         let known = self.known_producers().await?;
         let mut end = *appends_from;
         let mut at_gaps = AtGaps::default();
-        let mut gaps = Vec::from_iter(
-            gaps.iter().filter(|gap| offsets.start < gap.start && end < gap.end && gap.end < offsets.end),
-        );
+        let mut gaps =
+            Vec::from_iter(gaps.iter().filter(|gap| offsets.start < gap.start && gap.end < offsets.end));
         gaps.sort_by_key(|gap| gap.start);
         for gap in gaps {
             end = self.append_until(end, gap.start, known.as_ref()).await?;
-            let markers =
-                abort_transactions(self.cluster, &BTreeMap::from([(id.clone(), 0..end)]), &|_, _, _| ())
-                    .await?
-                    .len();
-            at_gaps.aborted += markers;
-            end += markers as i64;
-            if end > gap.end {
-                let next = self.supply(end).next().await?.filter(|(header, _)| header.base_offset < end);
-                at_gaps.replaced.push(gap.end..next.map_or(end, |(header, _)| header.next_offset()));
+            let earlier_end = if end < gap.end { Some(end) } else { self.end_of_markers(gap, end).await? };
+            let Some(mut markers_end) = earlier_end else { continue };
+            if markers_end == end {
+                let open = BTreeMap::from([(id.clone(), 0..end)]);
+                let markers = abort_transactions(self.cluster, &open, &|_, _, _| ()).await?.len();
+                at_gaps.aborted += markers;
+                end += markers as i64;
+                markers_end = end;
+            }
+            if markers_end > gap.end {
+                let next = self.supply(markers_end).next().await?;
+                let torn = next.filter(|(header, _)| header.base_offset < markers_end);
+                at_gaps.replaced.push(gap.end..torn.map_or(markers_end, |(header, _)| header.next_offset()));
             }
         }
         self.append_until(end, offsets.end, known.as_ref()).await?;
         Ok(at_gaps)
+    }
+
+    /// The offset after the markers of an interrupted run, if they have filled this gap of a log that ends at `end`.
+    async fn end_of_markers(&self, gap: &Range<i64>, end: i64) -> Result<Option<i64>> {
+        let local_start = self.partition.present.map_or(end, |present| present.local_start);
+        if self.is_original || gap.end <= local_start {
+            return Ok(None);
+        }
+        let mut offset = gap.end - 1;
+        while offset < end {
+            let fetched = self.fetch(offset).await?;
+            let marker = BatchView::parse(&fetched)
+                .ok()
+                .filter(|own| own.header().base_offset == offset && own.header().attributes.is_control());
+            let Some(marker) = marker else { break };
+            if self.supply(offset).next().await?.is_some_and(|stored| is_same_batch(&marker, &stored)) {
+                break;
+            }
+            offset += 1;
+        }
+        Ok((offset >= gap.end).then_some(offset))
+    }
+
+    async fn fetch(&self, offset: i64) -> Result<Bytes> {
+        let id = &self.partition.id;
+        let fetched = batches::fetch(self.cluster, id, offset).await;
+        fetched.map_err(|fault| refusal(fault, format!("cannot read {id}"), "Read on the topic"))
     }
 
     /// Appends the batches that begin before `limit` to a log that ends at `end`. Returns its new end.

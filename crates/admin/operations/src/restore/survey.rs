@@ -320,6 +320,7 @@ impl Survey {
         let is_foreign = !self.uses_own_backup();
         let finished = BTreeSet::from_iter(self.in_use.iter().filter(|id| self.is_finished(**id)).copied());
         for partition in &mut self.partitions {
+            partition.add_passed_gaps(&self.journal);
             if (is_foreign || partition.is_copy) && finished.contains(&partition.name.id.topic_id) {
                 partition.offsets.end = partition.offsets.end.min(partition.appends_from);
             }
@@ -396,6 +397,7 @@ impl Survey {
         let backup = self.backup.as_ref();
         let described =
             workers::map_large(&self.partitions, progress, "checking partitions", async |partition| {
+                partition.check_transactions().map_err(|fault| fault.context("nothing has changed"))?;
                 let records = self.records(cluster, partition);
                 // A log that is in use and ahead of the store needs nothing.
                 if partition.gets_records() || !records.is_original {

@@ -32,7 +32,7 @@ pub fn of(plan: &Plan, backup_ms: Option<i64>, may_be_shared: bool) -> Vec<Strin
              local.retention.ms, and add any partitions after the last one that has segments"
         )
     }));
-    warnings.extend(named(&|topic| topic.is_copy && topic.logs.iter().any(|log| log.has_torn_gap)).map(|names| {
+    warnings.extend(named(&|topic| topic.is_copy && topic.logs.iter().any(|log| !log.torn_gaps.is_empty())).map(|names| {
         format!("a missing segment of {names} may have ended a transaction, so all records are copied, and it is aborted there")
     }));
     warnings.extend(named(&|topic| topic.action == Action::CreateEmpty).map(|names| {
@@ -40,9 +40,6 @@ pub fn of(plan: &Plan, backup_ms: Option<i64>, may_be_shared: bool) -> Vec<Strin
     }));
     warnings.extend(named(&|topic| topic.logs.iter().flat_map(|log| &log.unusable).any(|it| it.1 == Unusable::Forked)).map(|names| {
         format!("the store has a second history of {names}, from another cluster or from before disks were restored; it is left out")
-    }));
-    warnings.extend(named(&|topic| !topic.is_copy && topic.logs.iter().any(|log| log.has_torn_gap)).map(|names| {
-        format!("a missing segment of {names} may have aborted a transaction, whose records then count as committed; a restore with --as aborts it")
     }));
     let is_created = |topic: &PlannedTopic| matches!(topic.action, Action::Restore | Action::CreateEmpty);
     warnings.extend(named(&|topic| topic.was_linked && is_created(topic)).map(|names| {

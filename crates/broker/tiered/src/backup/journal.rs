@@ -8,7 +8,7 @@ use klamm_base::{TopicIdPartition, Uuid};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::document::{self, BackupFault, Document, list, number};
+use super::document::{self, BackupFault, Document, number};
 use super::member::{self, Member, or_default};
 
 pub const JOURNAL_OBJECT: &str = "restore.json";
@@ -55,6 +55,9 @@ pub struct Journal {
     /// The offsets that an unfinished repair adds. A later run could not tell them from those that clients have written.
     #[serde(default, with = "member::lenient")]
     pub repaired: BTreeMap<TopicIdPartition, Range<i64>>,
+    /// The gaps of an unfinished run. Once a log has passed a gap, a later run could not find it.
+    #[serde(default, with = "member::lenient", skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<(TopicIdPartition, Range<i64>)>,
 }
 
 impl Journal {
@@ -80,18 +83,24 @@ impl Journal {
     }
 }
 
+impl Member for (TopicIdPartition, Range<i64>) {
+    fn to_json(&self) -> Value {
+        let (id, offsets) = self;
+        json!([id.topic_id.to_json(), id.partition, offsets.start, offsets.end])
+    }
+
+    fn from_json(row: &Value) -> Option<Self> {
+        let id = TopicIdPartition { topic_id: Uuid::from_json(&row[0])?, partition: number(&row[1])? };
+        Some((id, number(&row[2])?..number(&row[3])?))
+    }
+}
+
 impl Member for BTreeMap<TopicIdPartition, Range<i64>> {
     fn to_json(&self) -> Value {
-        self.iter()
-            .map(|(id, offsets)| json!([id.topic_id.to_json(), id.partition, offsets.start, offsets.end]))
-            .collect()
+        Vec::from_iter(self.clone()).to_json()
     }
 
     fn from_json(json: &Value) -> Option<Self> {
-        let entry = |row: &Value| {
-            let id = TopicIdPartition { topic_id: Uuid::from_json(&row[0])?, partition: number(&row[1])? };
-            Some((id, number(&row[2])?..number(&row[3])?))
-        };
-        list(json, entry).map(BTreeMap::from_iter)
+        Vec::from_json(json).map(BTreeMap::from_iter)
     }
 }

@@ -241,6 +241,7 @@ fn journal() -> Journal {
         deleted: Vec::new(),
         copies: Vec::new(),
         left_out: Default::default(),
+        gaps: Vec::new(),
         repaired: [(TopicIdPartition { topic_id: Uuid::ONE, partition: 3 }, 10..20)].into(),
     }
 }

@@ -33,9 +33,9 @@ pub struct StoredLog {
     pub extents: Vec<(Uuid, Range<i64>)>,
     /// The parts of `offsets` that no segment has.
     pub gaps: Vec<Range<i64>>,
-    /// A transaction is open at the beginning of a gap. Consumers would not learn of its abort, which only a log that
-    /// gets the records appended can have there.
-    pub has_torn_gap: bool,
+    /// The starts of the gaps at which a transaction is open. Consumers would not learn of its abort, which only a log
+    /// that gets the records appended can have there.
+    pub torn_gaps: Vec<i64>,
     /// Number of segments whose records were all deleted, or replaced after an unclean election.
     pub obsolete: usize,
     /// The highest leader epoch of all segments, also of forked ones, which must not be taken for those of the new log.
@@ -90,8 +90,8 @@ impl Source<'_> {
                 Ok((history, producers)) => {
                     log.apply_history(&history, segments);
                     log.producers = producers;
-                    log.has_torn_gap =
-                        self.has_torn_gap(&log, lineage.head.map_or(0, |head| head.log_start)).await?;
+                    log.torn_gaps =
+                        self.torn_gaps(&log, lineage.head.map_or(0, |head| head.log_start)).await?;
                     return Ok(log);
                 }
                 Err(ReadFault::Store(fault)) => return Err(fault),
@@ -104,16 +104,17 @@ impl Source<'_> {
         }
     }
 
-    async fn has_torn_gap(&self, log: &StoredLog, log_start: i64) -> Result<bool, StoreFault> {
+    async fn torn_gaps(&self, log: &StoredLog, log_start: i64) -> Result<Vec<i64>, StoreFault> {
+        let mut starts = Vec::new();
         let is_before_gap = |segment: &&RemoteSegment| log.gaps.iter().any(|gap| gap.start == segment.end);
         for segment in log.segments.iter().filter(|segment| segment.end > log_start).filter(is_before_gap) {
             match self.state_after(&log.partition, segment).await {
                 Ok((_, producers)) if producers.iter().all(|it| it.current_txn_first_offset < 0) => {}
                 Err(ReadFault::Store(fault)) => return Err(fault),
-                _ => return Ok(true),
+                _ => starts.push(segment.end),
             }
         }
-        Ok(false)
+        Ok(starts)
     }
 
     fn reject(&self, log: &mut StoredLog, segment: &RemoteSegment, cause: Unusable) {
@@ -152,7 +153,7 @@ impl StoredLog {
             upload_start: 0,
             extents: Vec::new(),
             gaps: Vec::new(),
-            has_torn_gap: false,
+            torn_gaps: Vec::new(),
             obsolete: 0,
             highest_epoch: 0,
             producers: Vec::new(),

@@ -239,7 +239,7 @@ impl Planner<'_> {
             || is_being_deleted
             || (!self.is_read_only
                 && !self.target.has(key)
-                && self.logs_of(key).iter().any(|log| log.has_torn_gap))
+                && self.logs_of(key).iter().any(|log| !log.torn_gaps.is_empty()))
     }
 
     /// Why a topic is not restored, whatever other ids its name has.
