@@ -51,6 +51,9 @@ fn a_wrong_retention_of_a_tiered_topic_is_undone_beside_it() {
     dev.ok("config set topic orders retention.ms=7 --yes");
     dev.until("record consume orders", str::is_empty);
     wait_for_backup(&dev, store);
+    let emptied =
+        dev.ok(&format!("{} --topic orders --as empty --dry-run -o json", restore_line(&dev, store)));
+    assert!(emptied.contains("empty gets no records"), "{emptied}");
     dev.ok("config set topic orders retention.ms=1d --yes");
     dev.ok("record produce orders later");
 
@@ -303,7 +306,8 @@ fn expired_records_stay_until_they_are_released() {
     assert_eq!(["existing", "new", "unlimited"].map(|topic| records(&dev, topic).len()), [1; 3]);
     dev.until("cluster health -o json", |text| text.contains("klamm backup release"));
     assert!(dev.fails("backup release absent --yes").contains("absent"));
-    dev.ok("backup release new --yes");
+    let warning = dev.run("backup release new --yes").stderr;
+    assert!(warning.contains("new has retention.ms=3600000, and so loses up to 1 of"), "{warning}");
     dev.until("record consume new", str::is_empty);
     assert_eq!(dev.json("backup release --yes")["outcome"]["topics"], json!(["existing", "orders"]));
     dev.until("record consume existing", str::is_empty);

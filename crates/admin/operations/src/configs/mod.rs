@@ -22,4 +22,4 @@ pub use remote_warnings::REMOTE_STORAGE_ENABLE;
 pub use resource::ConfigKind;
 pub use setting::{ConfigOrigin, ConfigType, ConfigUnit, ConfigValue, Setting};
 pub(crate) use values::{parse_values, with_suggestion};
-pub(crate) use warnings::{MIN_INSYNC, too_few_replicas};
+pub(crate) use warnings::{MIN_INSYNC, count_older, too_few_replicas};

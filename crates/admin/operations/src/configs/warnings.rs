@@ -103,7 +103,8 @@ async fn expiring(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<String>
     }
 }
 
-async fn count_older(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<i64> {
+/// An upper limit for the number of records that have this age; `None` if a partition does not answer.
+pub async fn count_older(cluster: &Cluster, topic: &str, age_ms: u64) -> Option<i64> {
     let spec = OffsetSpec::Timestamp(now_ms().saturating_sub_unsigned(age_ms).max(0));
     let layout = Layout::of(cluster, [topic]).await.ok()?;
     let ids: Vec<_> = layout.partition_ids().collect();

@@ -16,6 +16,8 @@ use super::survey::Survey;
 use super::warnings::names;
 use crate::brokers::layout::Layout;
 use crate::brokers::permission::refusal;
+use crate::brokers::workers;
+use crate::configs::count_older;
 use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
 
 /// The setting of a topic that a link copies.
@@ -75,6 +77,7 @@ pub fn release<'a>(
             layout.topics.keys().filter(|name| topics.is_empty() || topics.iter().any(|it| **it == ***name));
         let mut outcome = Released::default();
         let mut is_held_by_brokers = false;
+        let mut limited = Vec::new();
         for (Resource { name, .. }, settings) in
             describe_configs(cluster, &Vec::from_iter(selected.map(|name| resource(name)))).await?
         {
@@ -86,6 +89,9 @@ pub fn release<'a>(
             if settings.iter().any(|it| it.name == LINK && it.value.is_some()) {
                 outcome.warnings.push(format!("a link copies the hold of {name}; release it at the source"));
             } else if hold.config_source == TOPIC_SOURCE {
+                let retention = settings.iter().find(|it| it.name == "retention.ms");
+                let age_ms = retention.and_then(|it| it.value.as_deref()?.parse::<u64>().ok());
+                limited.extend(age_ms.map(|age_ms| (name.clone(), age_ms)));
                 outcome.topics.push(name);
             } else {
                 is_held_by_brokers = true;
@@ -96,9 +102,21 @@ pub fn release<'a>(
                 "the brokers have {RETENTION_HOLD}=true, which still holds the retention of all topics"
             ));
         }
+        outcome.warnings.extend(expiring(cluster, &limited).await?);
         set_hold(cluster, outcome.topics.iter(), false, mode).await?;
         Ok(outcome)
     })
+}
+
+/// A warning for each of these topics that has records beyond its `retention.ms`, which may be the mistake itself.
+async fn expiring(cluster: &Cluster, topics: &[(String, u64)]) -> Result<Vec<String>> {
+    let warnings = workers::map(topics, &|_, _, _| (), "counting records", async |(name, age_ms)| {
+        let count = count_older(cluster, name, *age_ms).await.filter(|count| *count > 0);
+        Ok(count.map(|count| {
+            format!("{name} has retention.ms={age_ms}, and so loses up to {count} of its records")
+        }))
+    });
+    Ok(warnings.await?.into_iter().flatten().collect())
 }
 
 fn resource(topic: &str) -> Resource {

@@ -239,6 +239,7 @@ impl Survey {
             let warnings = groups::check_members(cluster, &mut self.groups, is_renamed).await?;
             self.expected.warnings.extend(warnings);
         }
+        self.expected.warnings.extend(warnings::of_emptied(&self.plan, &self.partitions));
         self.expected.warnings.extend(warnings::of_existing(&self.plan, &restore.selection, &self.journal));
         if !restore.selection.includes_all() && !self.groups.is_empty() {
             let text = "the recovery point covers only the selected topics, so groups may be ahead of their results in others";

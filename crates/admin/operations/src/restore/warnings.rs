@@ -1,11 +1,15 @@
 //! What the user must know before a restore, and after it.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+
 use klamm_base::TopicIdPartition;
 use klamm_remote::backup::REFRESH_MS;
 use klamm_remote::backup::journal::Journal;
 use klamm_remote::restore::{Action, Plan, PlannedTopic, Selection, StoredLog, Unusable};
 
 use super::backup::Backup;
+use super::partition::PlannedPartition;
 use super::saved_logs::SavedLog;
 use crate::configs::{MIN_INSYNC, too_few_replicas};
 use crate::units::time_text;
@@ -57,6 +61,20 @@ pub fn of_existing(plan: &Plan, selection: &Selection, journal: &Journal) -> Opt
     let existing = plan.topics.iter().filter(|topic| topic.action == Action::Resume && !is_restored(topic));
     let names = names(existing).filter(|_| selection.has_unlimited_retention)?;
     Some(format!("--unlimited-retention does not change existing topics: {names}"))
+}
+
+/// Warns of copies of a time at which the records were gone already.
+pub fn of_emptied(plan: &Plan, partitions: &[PlannedPartition]) -> Option<String> {
+    let ids = |is_counted: fn(&Range<i64>) -> bool| {
+        BTreeSet::from_iter(
+            partitions.iter().filter(|it| is_counted(&it.offsets)).map(|it| it.name.id.topic_id),
+        )
+    };
+    let emptied = &ids(|offsets| offsets.end > 0) - &ids(|offsets| !offsets.is_empty());
+    let names = names(plan.topics.iter().filter(|topic| topic.is_copy && emptied.contains(&topic.key.id)))?;
+    Some(format!(
+        "{names} gets no records, because they were all deleted by then; choose an earlier time with --at"
+    ))
 }
 
 /// Warns if the restored state is much older than the user may expect.

@@ -44,6 +44,7 @@ pub fn start(replicas: &Arc<LocalReplicas>, coordinators: &Arc<Coordinators>) {
         tasks.spawn(Box::pin(sweep::run(replicas.clone(), storage.clone())));
         tasks.spawn(Box::pin(probe::run(replicas.clone())));
         if storage.settings().backup_interval_ms > 0 && !storage.settings().is_read_only {
+            replicas.all().iter().for_each(|partition| backup::note_opened(replicas, partition));
             tasks.spawn(Box::pin(backup::run(replicas.clone(), coordinators.clone(), storage.clone())));
         }
     }

@@ -291,15 +291,21 @@ fn a_damaged_pack_is_reported_and_its_records_are_saved_again() {
 
 #[test]
 fn a_shorter_retention_waits_for_the_next_round() {
-    let mut node = Tiered::new(&[URL, ALL, ("klamm.remote.backup.interval.ms", "60000")], PLAIN);
-    node.pass(120_000);
-    node.append(1);
-    let written = node.read();
-    node.configure(&[("retention.ms", "1")]);
-    node.pass(65_000);
-    assert_eq!(node.copy().1, written);
-    node.pass(30_000);
-    assert_eq!(node.starts(), (2, 2));
+    for restarts in [false, true] {
+        let mut node = Tiered::new(&[URL, ALL, ("klamm.remote.backup.interval.ms", "60000")], PLAIN);
+        node.pass(120_000);
+        node.append(1);
+        let written = node.read();
+        node.configure(&[("retention.ms", "1")]);
+        if restarts {
+            node.sim.stop();
+            node.start();
+        }
+        node.pass(65_000);
+        assert_eq!(node.copy().1, written);
+        node.pass(30_000);
+        assert_eq!(node.starts(), (2, 2));
+    }
 }
 
 #[test]

@@ -58,7 +58,7 @@ use notices::Notices;
 use packed_ends::PackedEnds;
 pub use removed::note_removal;
 use selection::Topics;
-pub use selection::note_settings;
+pub use selection::{note_opened, note_settings};
 
 /// Maximum time in which the other brokers note their points, and open transactions end, before records are copied.
 const PAUSE_MS_MAX: i64 = 1_000;

@@ -71,6 +71,18 @@ pub fn note_settings(replicas: &LocalReplicas, partition: &Partition, new: &Topi
     }
 }
 
+/// The same for a log from before the start, whose retention may have been shortened after the last round.
+pub fn note_opened(replicas: &LocalReplicas, partition: &Partition) {
+    let Some(storage) = replicas.remote() else { return };
+    let common = &replicas.common;
+    if saves_records(&partition.topic, &partition.config(), &common.settings())
+        && partition.tiered().is_some_and(|log| log.history.log_end > log.log_start)
+    {
+        let wait_ms = retention_wait_ms(storage.settings().backup_interval_ms);
+        partition.postpone_retention(common.host.clock.mono().plus_ms(wait_ms));
+    }
+}
+
 fn retention(config: &TopicConfig) -> Retention {
     Retention { ms: config.retention_ms, bytes: config.retention_bytes }
 }
