@@ -20,10 +20,11 @@ fn find(columns: &[Column], name: &str) -> Result<usize, Failure> {
         return Ok(index);
     }
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
-    Err(Failure::fatal(format!(
-        "it has no column {name}, only {:.300}; name another column, or select other tables",
-        names.join(", ")
-    )))
+    let remedy = match name.contains('.') {
+        true => "select the column, and name it as the result does, without the table or its alias",
+        false => "name another column, or select other tables",
+    };
+    Err(Failure::fatal(format!("it has no column {name}, only {:.300}; {remedy}", names.join(", "))))
 }
 
 /// Without a name, the incrementing column is the first that the database fills itself.

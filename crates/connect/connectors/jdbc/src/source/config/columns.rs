@@ -2,6 +2,8 @@
 
 use klamm_connect_api::{Failure, Pattern, Problem, Setting, Settings};
 
+use super::select_list::name_in_result;
+
 /// One kind of tracked columns: the same for all tables, or by regular expressions for the tables.
 pub struct ColumnChoice {
     for_all: Vec<String>,
@@ -10,8 +12,14 @@ pub struct ColumnChoice {
 }
 
 impl ColumnChoice {
-    pub fn new(settings: &Settings, names: &Setting, mapping: &Setting) -> Result<ColumnChoice, Problem> {
-        let for_all = names_in(settings.text(names));
+    pub fn new(
+        settings: &Settings,
+        names: &Setting,
+        mapping: &Setting,
+        query: Option<&str>,
+    ) -> Result<ColumnChoice, Problem> {
+        let in_result = |name: String| query.and_then(|query| name_in_result(query, &name)).unwrap_or(name);
+        let for_all = Vec::from_iter(names_in(settings.text(names)).into_iter().map(in_result));
         let mut by_table = Vec::new();
         for entry in entries(settings.text(mapping)) {
             let invalid = |reason: &str| Problem::invalid(mapping, entry, reason);

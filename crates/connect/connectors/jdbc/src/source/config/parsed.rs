@@ -54,11 +54,12 @@ impl Config {
     pub fn new(settings: &Settings) -> Result<Config, Problem> {
         let url = Url::new(settings)?;
         let driver = Driver::new(&url)?;
+        let query = query(settings)?;
         let choice = |mode, names, mapping| {
             settings
                 .text(&MODE)
                 .contains(mode)
-                .then(|| ColumnChoice::new(settings, names, mapping))
+                .then(|| ColumnChoice::new(settings, names, mapping, query.as_deref()))
                 .transpose()
         };
         let config = Config {
@@ -69,7 +70,7 @@ impl Config {
             isolation: (!settings.is(&ISOLATION, "DEFAULT"))
                 .then(|| settings.text(&ISOLATION).replace('_', " ")),
             filter: Filter::new(settings)?,
-            query: query(settings)?,
+            query: query.clone(),
             suffix: suffix(settings)?,
             topic_prefix: settings.text(&TOPIC_PREFIX).to_owned(),
             time_columns: choice("timestamp", &TIME_COLUMNS, &TIME_MAPPING)?,

@@ -107,3 +107,21 @@ async fn readers_can_be_passed_while_writers_are_awaited() {
     writer.query("COMMIT").await.unwrap();
     assert_eq!(database.ids(&mut task, 1).await, [1, 2]);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_columns_of_a_join_may_have_the_alias_of_their_table() {
+    let database = Database::new(POSTGRES, "alias").await;
+    database.run("INSERT INTO t (ts) VALUES (now()), (now())").await;
+    let query = "SELECT a.id, b.id AS other FROM t a JOIN t b ON a.id + b.id = 3";
+    for (column, expected) in [("a.id", [2]), ("b.id", [1])] {
+        database.host.source_offsets.take();
+        let pairs = [
+            ("mode", "incrementing"),
+            ("query", query),
+            ("incrementing.column.name", column),
+            ("incrementing.initial", "1"),
+        ];
+        assert_eq!(database.ids(&mut database.task(&pairs).await, 1).await, expected);
+    }
+}
