@@ -102,3 +102,19 @@ fn each_verb_sends_its_requests_unless_it_is_a_dry_run() {
     assert!(question.contains(&format!("the Connect cluster at {}", worker.url)), "{question}");
     assert_eq!(worker.changed_paths(), [""; 0]);
 }
+
+#[test]
+fn the_salt_of_a_mask_is_sent_but_not_shown() {
+    let worker = Worker::start();
+    let shell = shell(&worker.url);
+    let mask = "column.mask.hash.MD5.with.salt.pepper";
+    let changed = shell.ok(&format!("connector set in {mask}=d.t.c -o json"));
+    assert_eq!(worker.changes()[0].body, json!({mask: "d.t.c"}));
+    let mut info: serde_json::Value =
+        serde_json::from_str(recorded("GET /connectors/in").unwrap().1).unwrap();
+    info["config"][mask] = json!("d.t.c");
+    worker.respond("GET /connectors/in", usize::MAX, 200, &info);
+    for text in [changed, shell.ok("connector describe in")] {
+        assert!(text.contains("with.salt.[hidden 1]") && !text.contains("pepper"), "{text}");
+    }
+}

@@ -187,7 +187,7 @@ impl ConnectorChange for SetConnector {
             }
             // A PATCH keeps concurrent changes of other settings. Workers before Kafka 3.8 lack it.
             let path = format!("{path}/config");
-            let patch = patch(&outcome.settings, &new);
+            let patch = patch(&old, &new);
             let stored = match connect.change(Method::Patch, &path, Some(&patch)).await {
                 Err(fault) if fault.kind == FaultKind::Unsupported => {
                     connect.change(Method::Put, &path, Some(&object(&new))).await
@@ -258,21 +258,23 @@ fn check_errors(connector: &str, response: &Value) -> Result<()> {
     Err(Fault::invalid(format_args!("the configuration of connector {connector} is invalid:{lines}")))
 }
 
+fn changed_names<'a>(old: &'a Properties, new: &'a Properties) -> impl Iterator<Item = &'a String> {
+    let names = new.keys().chain(old.keys().filter(|name| !new.contains_key(*name)));
+    names.filter(|name| *name != NAME && old.get(*name) != new.get(*name))
+}
+
 fn differences(old: &Properties, new: &Properties, secrets: &Secrets) -> Vec<ChangedSetting> {
-    let mut changed = Vec::new();
-    for name in new.keys().chain(old.keys().filter(|name| !new.contains_key(*name))) {
-        if name != NAME && old.get(name) != new.get(name) {
-            let shown = |config: &Properties| config.get(name).map(|value| secrets.shown(name, value));
-            changed.push(ChangedSetting { name: name.clone(), old: shown(old), new: shown(new) });
-        }
-    }
-    changed
+    let changed = changed_names(old, new).map(|name| {
+        let shown = |config: &Properties| config.get(name).map(|value| secrets.shown(name, value));
+        ChangedSetting { name: secrets.without_salts(name), old: shown(old), new: shown(new) }
+    });
+    changed.collect()
 }
 
 /// Null removes a setting.
-fn patch(changed: &[ChangedSetting], new: &Properties) -> Value {
+fn patch(old: &Properties, new: &Properties) -> Value {
     let mut members = Map::new();
-    for ChangedSetting { name, .. } in changed {
+    for name in changed_names(old, new) {
         members.insert(name.clone(), new.get(name).map_or(Value::Null, |value| value.as_str().into()));
     }
     Value::Object(members)
@@ -287,7 +289,10 @@ fn object(config: &Properties) -> Value {
 }
 
 fn pairs(config: &Properties, secrets: &Secrets) -> Vec<String> {
-    config.iter().map(|(name, value)| format!("{name}={}", secrets.shown(name, value))).collect()
+    config
+        .iter()
+        .map(|(name, value)| format!("{}={}", secrets.without_salts(name), secrets.shown(name, value)))
+        .collect()
 }
 
 fn without(secrets: &Secrets, fault: Fault) -> Fault {

@@ -70,8 +70,11 @@ pub fn describe<'a>(
         let Status { summary, trace, tasks } = Status::of(name, &info, &status, &secrets);
         let mut one = [Lagging { summary, config, positions: Vec::new() }];
         lag::add(connect, cluster, &mut one).await;
-        let [Lagging { summary, mut config, positions }] = one;
-        config.iter_mut().for_each(|(name, value)| *value = secrets.shown(name, value));
+        let [Lagging { summary, config, positions }] = one;
+        let config = config
+            .iter()
+            .map(|(name, value)| (secrets.without_salts(name), secrets.shown(name, value)))
+            .collect();
         let topics = names(&topics.unwrap_or_default()[name]["topics"]);
         let offsets = items(&offsets["offsets"]).iter().map(|it| offset(it, &secrets)).collect();
         Ok(Connector { summary, trace, tasks, config, topics, offsets, positions, missing })

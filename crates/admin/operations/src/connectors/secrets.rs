@@ -1,5 +1,7 @@
 //! Finds the secrets in a configuration, which workers return as they were stored.
 
+use std::cmp::Reverse;
+
 use klamm_config::Properties;
 
 /// Replaces a secret.
@@ -40,6 +42,8 @@ const VALUES: [&str; 10] = [
     "-token:",
     "privatekey-",
 ];
+/// What precedes the salt in the name of a setting for one of Debezium's masks.
+const BEFORE_SALT: &str = ".with.salt.";
 /// Shorter secrets stay in messages, where they are more likely parts of other words.
 const QUOTED_BYTES_MIN: usize = 4;
 
@@ -49,11 +53,18 @@ pub struct Secrets {
     declared: Vec<String>,
     /// Longest first, so that no part of a secret remains.
     values: Vec<String>,
+    /// The same for the salts in the names of settings. With one, a reader of the topic can try values until a hash matches.
+    salts: Vec<String>,
 }
 
 impl Secrets {
     pub fn new(declared: Vec<String>, configs: &[&Properties]) -> Secrets {
-        let mut secrets = Secrets { declared, values: Vec::new() };
+        let mut secrets = Secrets { declared, ..Secrets::default() };
+        let names = configs.iter().flat_map(|config| config.keys());
+        let salts = names.filter_map(|name| Some(name.split_once(BEFORE_SALT)?.1));
+        // A worker hides them itself from users who may only read.
+        secrets.salts.extend(salts.filter(|salt| !salt.starts_with("[hidden")).map(str::to_owned));
+        secrets.salts.sort_by_key(|salt| Reverse(salt.len()));
         for (name, value) in configs.iter().copied().flatten() {
             if !secrets.is_secret(name, value) {
                 continue;
@@ -73,7 +84,14 @@ impl Secrets {
 
     /// A message or a trace without the secrets that it quotes.
     pub fn hide(&self, text: &str) -> String {
-        self.values.iter().fold(text.to_owned(), |text, secret| replaced(&text, secret))
+        self.values.iter().fold(self.without_salts(text), |text, secret| replaced(&text, secret))
+    }
+
+    /// The name of a setting as users may see it. Numbers keep apart the masks that differ only in their salts.
+    pub fn without_salts(&self, text: &str) -> String {
+        self.salts.iter().zip(1..).fold(text.to_owned(), |text, (salt, number)| {
+            text.replace(&format!("{BEFORE_SALT}{salt}"), &format!("{BEFORE_SALT}[hidden {number}]"))
+        })
     }
 
     fn is_secret(&self, name: &str, value: &str) -> bool {
