@@ -39,14 +39,20 @@ pub fn produce_failure(fault: &ProduceFault) -> Failure {
     match fault {
         ProduceFault::Client(inner) => match inner.error_code() {
             Some(MessageTooLarge) => Failure::bad_record(fault)
-                .remedy("raise max.message.bytes of the topic that is written to, or set the producer's compression.type=zstd"),
+                .remedy("raise max.message.bytes of the topic that is written to, or give the connector producer.override.compression.type=zstd"),
             Some(InvalidRecord | InvalidTimestamp) => Failure::bad_record(fault),
             Some(ErrorCode::InvalidTopicException) => request_failure(inner).remedy(
                 "if the name comes from a record, add a RegexRouter that replaces its invalid characters",
             ),
             _ => request_failure(inner),
         },
-        ProduceFault::TooLarge { .. } | ProduceFault::LargerThanMemory { .. } => Failure::bad_record(fault),
+        ProduceFault::TooLarge { .. } => Failure::bad_record(fault).remedy(
+            "give the connector a higher producer.override.max.request.size; if the record is still too large after \
+             compression, raise the topic's max.message.bytes too",
+        ),
+        ProduceFault::LargerThanMemory { .. } => {
+            Failure::bad_record(fault).remedy("give the connector a higher producer.override.buffer.memory")
+        }
         ProduceFault::Transaction(inner) => transaction_failure(inner),
         ProduceFault::NoMetadata { .. } => {
             Failure::transient(fault).remedy("no broker can be reached, or the topic must be created")

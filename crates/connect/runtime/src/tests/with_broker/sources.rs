@@ -79,7 +79,10 @@ async fn a_refused_record_stops_the_task_before_its_offset() {
         let mut harness = site.worker(worker).await;
         harness.start_task(id(&site.name, 0), &config, None);
         let trace = harness.expect(&[Running, Failed]).await;
-        assert!(trace.contains("KAFKA_PRODUCE") && trace.contains("max.request.size"), "{trace}");
+        assert!(
+            trace.contains("KAFKA_PRODUCE") && trace.contains("producer.override.max.request.size"),
+            "{trace}"
+        );
         assert_eq!(harness.offsets(&site.name, &config).await, "[{offset:{n:2},partition:{id:1,table:t}}]");
     }
 }
