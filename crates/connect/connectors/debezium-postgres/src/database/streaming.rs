@@ -68,7 +68,9 @@ impl Streaming {
         Ok(Streaming {
             reread: Reread::default(),
             rereads_unavailable: options.settings.flag(&REREADS),
-            rereads_on_key_change: options.settings.flag(&REREAD_ON_KEY_CHANGE),
+            // A user who has switched the other queries off may lack the right for them.
+            rereads_on_key_change: options.settings.flag(&REREAD_ON_KEY_CHANGE)
+                && (options.settings.flag(&REREADS) || options.settings.is_set(&REREAD_ON_KEY_CHANGE)),
             watcher,
             copier: Copier::new(options.clone()),
             signal_topic: SignalTopic::start(&options, ledger.queue.next_signal)?,

@@ -122,8 +122,10 @@ impl Column {
         set(hazards::INEXACT, self.codec.is_inexact(&declared.name));
         let is_always_logged = !relation.has_identity_index() || relation.columns[self.index].is_identity;
         let may_be_missing = declared.may_be_large && !is_always_logged && !self.is_reselected;
-        // That setting is of use only to consumers that understand placeholders.
-        let expects_placeholders = options.settings.flag(&REREAD_ON_KEY_CHANGE);
+        // With that setting, the user says that all consumers understand placeholders.
+        let settings = &options.settings;
+        let expects_placeholders =
+            settings.is_set(&REREAD_ON_KEY_CHANGE) && settings.flag(&REREAD_ON_KEY_CHANGE);
         set(hazards::PLACEHOLDER, may_be_missing && self.placeholder.is_some() && !expects_placeholders);
         set(hazards::REREAD, may_be_missing && self.placeholder.is_none());
     }

@@ -8,8 +8,8 @@ pub const CATALOG_INTERVAL: Setting = Setting::int("klamm.catalog.check.interval
     .default("2000")
     .at_least(1)
     .doc("Minimum time between two checks for new and altered tables.");
-pub const REREAD_ON_KEY_CHANGE: Setting = Setting::boolean("klamm.reread.on.key.change", false)
-    .doc("Whether the unchanged large values of a row with a new key are read from its table.");
+pub const REREAD_ON_KEY_CHANGE: Setting = Setting::boolean("klamm.reread.on.key.change", true)
+    .doc("Whether the unchanged large values of a row with a new key are read. Setting it ends the warning about placeholders.");
 pub const IDENTITIES: Setting = Setting::string("replica.identity.autoset.values")
     .rule(Rule::Custom(invalid_identities))
     .doc("Replica identities for captured tables, as expression:DEFAULT, FULL, NOTHING or INDEX name.");

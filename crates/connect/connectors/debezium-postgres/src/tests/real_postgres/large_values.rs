@@ -179,3 +179,20 @@ fn an_invisible_transaction_is_a_transient_failure() {
         assert_eq!(reread.await_transaction(&mut connection, id).await, Ok(()));
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_row_with_a_new_key_has_its_large_text_by_default() {
+    run(async {
+        let setup = "CREATE TABLE pages (id int PRIMARY KEY, body text); ALTER TABLE pages ALTER body SET STORAGE EXTERNAL;
+            INSERT INTO pages VALUES (1, repeat('x', 9000))";
+        let mut database = Database::create("new_key", setup).await;
+        let mut task = database.open(&[NO_DATA], None).await.expect("a task");
+        database.step("UPDATE pages SET id = 2").await;
+        let records = task.until_marker().await;
+        let body = records.iter().find_map(|record| record.value.value.get("after")?.get("body")?.as_str());
+        assert_eq!(body.map(str::len), Some(9000));
+        task.source.close().await;
+        database.drop_slots().await;
+    });
+}
