@@ -14,6 +14,7 @@ pub mod pattern;
 pub mod placeholder;
 pub mod plugin;
 pub mod record;
+pub mod refill;
 pub mod settings;
 
 pub use bytes::Bytes;

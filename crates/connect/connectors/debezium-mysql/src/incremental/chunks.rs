@@ -54,7 +54,8 @@ impl Chunks {
         cursor: Option<&Cursor>,
         locking: &str,
     ) -> Result<Chunk, Failure> {
-        if self.upper_bound.is_none() && !self.selection.key.is_empty() {
+        // A refill reads the first chunk several times, and an earlier bound could hide all present rows.
+        if (self.upper_bound.is_none() || cursor.is_none()) && !self.selection.key.is_empty() {
             self.upper_bound = self.read_upper_bound(connection, locking).await?;
         }
         let Some(upper_bound) = &self.upper_bound else { return Ok(Chunk::default()) };

@@ -7,6 +7,7 @@
 //! | DDL has changed rows | warning | snapshot |
 //! | DDL has removed rows or keys, or a table is created again | warning | truncate event and snapshot |
 //! | a renamed table takes the name of another | warning and snapshot | truncate event and snapshot |
+//! | a part of the binary log is gone | warning | truncate event and snapshot |
 //! | a hidden column has a name that is not hidden | warning | warning |
 
 use std::collections::BTreeMap;
@@ -21,10 +22,11 @@ use tracing::{info, warn};
 
 use super::effect::{Effect, effect, exposes};
 use super::state::{Job, Name, State, matching};
+use crate::events::identity;
 use crate::settings::{Lists, Options, Scope, SnapshotMode};
 
 pub struct Ledger {
-    options: Rc<Options>,
+    pub options: Rc<Options>,
     pub state: State,
     /// The captured tables at the stream's position. The history may lack the definition of one.
     pub tables: BTreeMap<Name, Option<Arc<Table>>>,
@@ -59,7 +61,26 @@ impl Ledger {
         if let Some(lists) = earlier_filters {
             ledger.follow_filters(&Scope::new(&lists)?, catalog)?;
         }
+        if ledger.state.has_gap && ledger.options.allows_refills() && ledger.wants_rows() {
+            ledger.repair_gap()?;
+        }
         Ok(ledger)
+    }
+
+    /// The snapshot after a gap in the log has published no deletes. A table that cannot be refilled gets a warning.
+    fn repair_gap(&mut self) -> Result<(), Failure> {
+        self.state.has_gap = false;
+        for (name, definition) in self.tables.clone() {
+            if self.options.is_signal_table(&name.id()) {
+                continue;
+            }
+            if self.repairs(&name)? && definition.is_some_and(|table| !identity(&table).is_empty()) {
+                self.repair_or_warn(&name, Effect::RemovedRows)?;
+            } else {
+                self.state.note_leftovers(&name);
+            }
+        }
+        Ok(())
     }
 
     fn follow_filters(&mut self, earlier: &Scope, catalog: &Catalog) -> Result<(), Failure> {
@@ -173,12 +194,15 @@ impl Ledger {
         Ok(())
     }
 
+    fn wants_rows(&self) -> bool {
+        !matches!(self.options.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Never)
+    }
+
     /// Returns whether the settings want the snapshot.
     fn queue_first_snapshot(&mut self, name: &Name) -> Result<bool, Failure> {
         let options = &self.options;
-        let wants_rows = !matches!(options.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Never);
         let is_selected = options.settings.flag(&NEW_TABLES) && options.snapshots(&name.id())?;
-        let is_wanted = wants_rows && is_selected;
+        let is_wanted = self.wants_rows() && is_selected;
         let rows = if is_wanted { "a snapshot follows" } else { "klamm connector snapshot copies its rows" };
         warn!("{name} is captured from now on, and its earlier changes may be missing; {rows}");
         if is_wanted {

@@ -5,7 +5,7 @@ use klamm_connect_mysql_ddl::Table;
 
 use super::ledger::Ledger;
 use super::state::Name;
-use crate::events::{Events, Stamp};
+use crate::events::{Events, Stamp, identity};
 use crate::settings::Options;
 
 impl Ledger {
@@ -17,12 +17,14 @@ impl Ledger {
         stamp: &Stamp,
         out: &mut Vec<Record>,
     ) -> Result<(), Failure> {
+        let allows_refills = self.options.allows_refills();
         for job in self.state.queue.jobs.iter_mut().filter(|job| job.truncates) {
             let Some(Some(definition)) = self.tables.get(&job.table) else { continue };
             if can_be_copied(definition) {
                 let table = events.table(definition)?;
                 events.truncate(&table, stamp, out);
-                job.truncates = false;
+                // Only chunks can end a refill, and they need a key.
+                job.note_truncate(out, allows_refills && !identity(definition).is_empty());
             }
         }
         Ok(())

@@ -138,8 +138,7 @@ impl State {
         self.stale.retain(|name| !is_copied(name));
         self.uncopied.retain(|name| !is_copied(name));
         self.queue.jobs.retain(|job| {
-            let is_requested = !job.is_first && !job.is_repair;
-            is_requested || job.truncates || !is_copied(&job.table)
+            job.is_requested() || job.truncates || job.refill.is_some() || !is_copied(&job.table)
         });
     }
 
@@ -150,8 +149,7 @@ impl State {
         }
         self.stale.remove(&job.table);
         self.uncopied.remove(&job.table);
-        let is_requested = !job.is_first && !job.is_repair;
-        if is_requested {
+        if job.is_requested() {
             self.withheld.remove(&job.table);
             self.with_leftovers.remove(&job.table);
         }

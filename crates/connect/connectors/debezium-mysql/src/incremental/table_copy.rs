@@ -12,7 +12,7 @@ use std::sync::Arc;
 use klamm_connect_api::{Failure, Record, Value};
 use klamm_connect_debezium::events::set_marker;
 use klamm_connect_debezium::settings::operation::CHUNK_SIZE;
-use klamm_connect_debezium::signals::Cursor;
+use klamm_connect_debezium::signals::{AfterChunk, Cursor, DueChunk};
 use klamm_connect_mysql::Connection;
 use klamm_connect_mysql_ddl::Table;
 
@@ -43,6 +43,9 @@ pub struct TableCopy {
     next: Option<Cursor>,
     /// Whether queries are known to see all changes of the table that the stream has delivered.
     is_visible: bool,
+    /// The last chunk has no rows, and the table has not changed since it was read.
+    has_found_nothing: bool,
+    may_refill: bool,
 }
 
 impl TableCopy {
@@ -60,6 +63,7 @@ impl TableCopy {
         };
         let selection = Selection::new(connection, &definition, &job, options).await?;
         let size = options.settings.number(&CHUNK_SIZE) as usize;
+        let may_refill = options.allows_refills() && !selection.key.is_empty();
         let chunks = Chunks::new(events.table(&definition)?, selection, size);
         chunks.check(connection).await?;
         let window = Window::new(Vec::new(), Vec::new(), end_of_log(connection, &facts).await?);
@@ -71,11 +75,14 @@ impl TableCopy {
             window: Some(window),
             next: None,
             is_visible: false,
+            has_found_nothing: false,
+            may_refill,
         })
     }
 
     pub fn note_row(&mut self, old: Option<&[Value]>, new: Option<&[Value]>) {
         self.is_visible = false;
+        self.has_found_nothing = false;
         if self.window.take_if(|window| !window.apply(old, new)).is_some() {
             self.chunks.shrink();
         }
@@ -97,6 +104,7 @@ impl TableCopy {
         let outcome = self.chunks.read(connection, self.job.cursor.as_ref(), locking).await;
         let chunk = outcome.inspect_err(|_| self.chunks.shrink())?;
         let end = end_of_log(connection, &self.facts).await?;
+        self.has_found_nothing = chunk.rows.is_empty();
         let Selection { key, has_subquery, .. } = &self.chunks.selection;
         let window = self.window.insert(Window::new(chunk.rows, key.clone(), end));
         // The values of a user's query need not be those of the table.
@@ -116,19 +124,24 @@ impl TableCopy {
         }
         let table = &self.chunks.table;
         if self.stage == Stage::Backlog {
-            if std::mem::take(&mut self.job.truncates) {
+            if self.job.truncates {
                 events.truncate(table, stamp, out);
+                self.job.note_truncate(out, self.may_refill);
             }
             self.stage = Stage::Rows;
             return false;
         }
+        // A table that has lost its key gives no chunks, so it only seems empty.
+        self.job.refill.take_if(|_| self.chunks.selection.key.is_empty());
         let marker = Value::from("incremental");
-        for row in window.into_rows() {
-            let mut record = events.read(table, row, stamp);
-            set_marker(&mut record, marker.clone());
-            out.push(record);
+        let mut records = Vec::from_iter(window.into_rows().map(|row| events.read(table, row, stamp)));
+        records.iter_mut().for_each(|record| set_marker(record, marker.clone()));
+        let is_table_empty = self.has_found_nothing && self.job.cursor.is_none();
+        let chunk = DueChunk { records, next: self.next.take(), is_table_empty };
+        let after = self.job.deliver(chunk, self.may_refill, out);
+        if after == AfterChunk::Truncate {
+            events.truncate(table, stamp, out);
         }
-        self.job.cursor = self.next.take();
-        self.job.cursor.is_none()
+        after != AfterChunk::Continue
     }
 }

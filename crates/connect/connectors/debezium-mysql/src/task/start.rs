@@ -22,8 +22,8 @@ use crate::settings::SnapshotMode;
 use crate::snapshot::{View, listing, recovery};
 use crate::stream::Streaming;
 
-const DELETES: &str =
-    "A snapshot does not publish the deletes that were missed, so consumers may keep those rows";
+const DELETES: &str = "Consumers keep the rows whose deletes were missed, unless the connector has klamm.snapshot.on.schema.change=true and \
+     skipped.operations=none";
 
 pub(super) async fn first_phase(
     mut connection: Connection,

@@ -108,7 +108,8 @@ impl Chunks {
         connection: &mut Connection,
         cursor: Option<&Cursor>,
     ) -> Result<(Vec<OwnedRow>, Option<Cursor>), Failure> {
-        if self.highest.is_none() && !self.key.is_empty() {
+        // A refill reads the first chunk several times, and an earlier key could hide all present rows.
+        if (self.highest.is_none() || cursor.is_none()) && !self.key.is_empty() {
             self.highest = self.read_highest(connection).await?;
         }
         let Some(highest) = &self.highest else { return Ok((Vec::new(), None)) };

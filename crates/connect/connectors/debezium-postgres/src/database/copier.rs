@@ -71,7 +71,7 @@ impl Copier {
         let Some(chunk) = capture.take_due_chunk() else { return Ok(0) };
         let before = capture.records.len();
         self.advanced = Instant::now();
-        if current.deliver(chunk, capture)? {
+        if current.deliver(chunk, capture, &self.options)? {
             let job = ledger.queue.jobs.remove(place);
             if let Some(table) = inventory.tables.get(&job.table) {
                 info!("The incremental snapshot of {} is complete", table.id());

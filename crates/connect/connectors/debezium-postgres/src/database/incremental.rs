@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use klamm_connect_api::Failure;
 use klamm_connect_debezium::clock::now_ns;
-use klamm_connect_debezium::signals::Cursor;
+use klamm_connect_debezium::signals::{AfterChunk, Cursor, DueChunk};
 use klamm_connect_postgres::connection::Connection;
 use tokio::time::sleep;
 
@@ -123,26 +123,40 @@ impl Incremental {
     }
 
     /// Adds the records of a chunk whose end the stream has reached. Returns whether the table is complete.
-    pub fn deliver(&mut self, chunk: Chunk, capture: &mut Capture) -> Result<bool, Failure> {
+    pub fn deliver(
+        &mut self,
+        chunk: Chunk,
+        capture: &mut Capture,
+        options: &Options,
+    ) -> Result<bool, Failure> {
         let Some(chunks) = &self.chunks else { return Ok(false) };
+        let may_refill = options.allows_refills() && !chunks.key.is_empty();
         let table = &chunks.selection.table;
         let mut stamp = capture.stamp(capture.position.reached(), now_ns());
         stamp.time_us = self.time_us.max(capture.position.time_us());
         if !matches!(self.stage, Stage::Rows) {
             if self.job.truncates {
                 capture.events.truncate(table, &stamp, &mut capture.records);
+                self.job.note_truncate(&mut capture.records, may_refill);
             }
-            self.job.truncates = false;
             self.stage = Stage::Rows;
             return Ok(false);
         }
+        // A table that has lost its key gives no chunks, so it only seems empty.
+        self.job.refill.take_if(|_| chunks.key.is_empty());
+        let is_table_empty = chunk.has_found_nothing && self.job.cursor.is_none();
+        let mut records = Vec::new();
         for row in chunk.into_rows() {
             let cells: Vec<_> =
                 row.iter().map(|value| value.as_deref().map_or(Cell::Null, Cell::Text)).collect();
-            capture.records.push(capture.events.read_incremental(table, &cells, &stamp)?);
+            records.push(capture.events.read_incremental(table, &cells, &stamp)?);
         }
-        self.job.cursor = self.next.take();
-        Ok(self.job.cursor.is_none())
+        let chunk = DueChunk { records, next: self.next.take(), is_table_empty };
+        let after = self.job.deliver(chunk, may_refill, &mut capture.records);
+        if after == AfterChunk::Truncate {
+            capture.events.truncate(table, &stamp, &mut capture.records);
+        }
+        Ok(after != AfterChunk::Continue)
     }
 }
 

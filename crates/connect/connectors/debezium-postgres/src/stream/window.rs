@@ -49,11 +49,19 @@ pub struct Chunk {
     places: Option<HashMap<OwnedRow, usize>>,
     /// The end of the log after the query.
     pub end: Lsn,
+    /// It has no rows, and the table has not changed since the query.
+    pub has_found_nothing: bool,
 }
 
 impl Chunk {
     pub fn new(rows: Vec<OwnedRow>, key: Vec<usize>, end: Lsn) -> Chunk {
-        Chunk { rows: rows.into_iter().map(Some).collect(), key, places: None, end }
+        Chunk {
+            has_found_nothing: rows.is_empty(),
+            rows: rows.into_iter().map(Some).collect(),
+            key,
+            places: None,
+            end,
+        }
     }
 
     pub fn into_rows(self) -> impl Iterator<Item = OwnedRow> {
@@ -76,6 +84,7 @@ impl Chunk {
     }
 
     fn apply(&mut self, old: Option<&[Cell<'_>]>, new: Option<&[Cell<'_>]>) {
+        self.has_found_nothing = false;
         let old_place = old.and_then(|old| self.place(old, None));
         let new_place = new.and_then(|new| self.place(new, old));
         if let Some(place) = old_place

@@ -352,7 +352,7 @@ impl Ledger {
         let Some(definition) = self.known.as_mut().and_then(|known| known.tables.get_mut(id)) else { return };
         let before = definition.clone();
         definition.is_stale = false;
-        if !job.is_repair && !job.is_first {
+        if job.is_requested() {
             definition.is_withheld = false;
             definition.has_leftovers = false;
         }

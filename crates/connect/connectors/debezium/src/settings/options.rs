@@ -40,6 +40,11 @@ pub struct CommonOptions {
 }
 
 impl CommonOptions {
+    /// Whether a snapshot may let a sink remove rows. That is wrong if events are left out.
+    pub fn allows_refills(&self) -> bool {
+        self.settings.flag(&super::operation::ON_SCHEMA_CHANGE) && self.skipped.is_empty()
+    }
+
     /// `settings` must have the present names.
     pub fn new(settings: &Settings) -> Result<CommonOptions, Failure> {
         // All lists for `chosen` are in the order of the choices of their settings.

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::refill::Refill;
 use crate::offset::is_default;
 
 /// What identifies a table in a database.
@@ -46,6 +47,8 @@ pub struct Job<T: TableKey> {
     pub truncates: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub cursor: Option<Cursor>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub refill: Option<Refill>,
     /// Makes a job that begins again differ from the one whose first chunk has been read.
     #[serde(skip)]
     pub serial: u64,
@@ -72,27 +75,38 @@ impl<T: TableKey> Job<T> {
         Job { is_repair: true, truncates, ..Job::new(table) }
     }
 
+    /// Whether only a user has called for it.
+    pub fn is_requested(&self) -> bool {
+        !self.is_first && !self.is_repair
+    }
+
     /// Whether it copies all the rows that `other` would.
     fn covers(&self, other: &Job<T>) -> bool {
         self.table == other.table
             && (self.condition.is_none() || self.condition == other.condition)
             && (!self.is_first || other.is_first)
+            && (self.surrogate_key.is_none() || !other.has_open_refill())
     }
 }
 
 impl<T: TableKey> Queue<T> {
     /// Appends a job, and removes those that it makes needless.
     pub fn add(&mut self, mut job: Job<T>) {
+        let replaces_refill = self.jobs.iter().any(|old| old.is_refill() && job.covers(old));
+        let is_refill = job.is_refill() || (replaces_refill && job.surrogate_key.is_none());
         job.truncates |= self.jobs.iter().any(|old| old.truncates && job.covers(old));
         job.is_repair |= self.jobs.iter().any(|old| old.is_repair && job.covers(old));
+        if is_refill && job.is_repair {
+            job.refill = Some(Refill::Wanted);
+        }
         self.jobs.retain(|old| !job.covers(old));
         self.last_serial += 1;
         self.jobs.push(Job { serial: self.last_serial, ..job });
     }
 
-    /// Removes the selected jobs, except for repairs.
+    /// Removes the selected jobs, except for repairs and the refills that a sink has begun.
     pub fn stop(&mut self, is_selected: impl Fn(&Job<T>) -> bool) {
-        self.jobs.retain(|job| job.is_repair || !is_selected(job));
+        self.jobs.retain(|job| job.is_repair || job.has_open_refill() || !is_selected(job));
         // No user would resume after stopping all their snapshots.
         self.is_paused &= self.jobs.iter().any(|job| !job.is_repair);
     }
@@ -103,6 +117,7 @@ impl<T: TableKey> Queue<T> {
             self.last_serial += 1;
             job.serial = self.last_serial;
             job.cursor = None;
+            job.refill = job.refill.map(|_| Refill::Wanted);
         }
     }
 }

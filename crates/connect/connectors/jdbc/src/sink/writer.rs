@@ -224,6 +224,14 @@ impl Writer {
         layout.map_or(Ok(()), |layout| rows.push(index, sink, layout))
     }
 
+    /// Fails if the table of offsets shows that another task has replaced this one. A transaction must be open.
+    pub async fn check_ownership(&mut self, record: &SinkRecord) -> Result<(), Failure> {
+        let Some(offsets) = &self.offsets else { return Ok(()) };
+        queue(&mut self.connection, "SAVEPOINT trial").await?;
+        offsets.advance(&positions_after(std::slice::from_ref(record)), &mut self.connection).await?;
+        Ok(run_all(&mut self.connection, &["ROLLBACK TO trial"]).await.map(drop)?)
+    }
+
     /// Queues the beginning of the transaction for these records.
     pub async fn begin(&mut self, records: &[SinkRecord]) -> Result<(), Failure> {
         queue(&mut self.connection, "BEGIN").await?;

@@ -1,5 +1,6 @@
 //! Change events of the table `s.t`.
 
+use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Header, Record, SchemaAndValue, SchemaBuilder, SinkRecord, Type, Value};
 
 use super::records::{at_offset, object, optional, row};
@@ -56,6 +57,57 @@ pub fn swapped_keys(kind: &str, one: &str, two: &str) -> Vec<SinkRecord> {
         }
     }
     events
+}
+
+/// Events whose offsets are their places. Each is an operation and columns, after `<ID` or `>ID` for the marks of a refill.
+pub fn script(lines: &[&str]) -> Vec<SinkRecord> {
+    let of_line = |(offset, line): (i64, &&str)| {
+        let mut words = line.split_whitespace().peekable();
+        let mark = words.next_if(|word| word.starts_with(['<', '>'])).map(|word| word.split_at(1));
+        let mut event = event(offset, words.next().unwrap(), &Vec::from_iter(words).join(" "));
+        if let Some((side, id)) = mark {
+            let mark = if side == "<" { RefillMark::Begin } else { RefillMark::End };
+            mark(id.parse().unwrap()).add_to(&mut event.record);
+        }
+        event
+    };
+    (1..).zip(lines).map(of_line).collect()
+}
+
+/// Refills, each with the table before its last event and after it.
+pub fn refills() -> Vec<(Vec<SinkRecord>, [&'static str; 2])> {
+    let old =
+        ["c *id:TEXT:a v:INT4:1", "c *id:TEXT:A v:INT4:2", "c *id:TEXT:b v:INT4:3", "c *id:TEXT:c v:INT4:4"];
+    let cases: [(&[&str], _); 5] = [
+        (
+            &[
+                "<1 t",
+                "r *id:TEXT:a v:INT4:5",
+                "c *id:TEXT:d v:INT4:6",
+                "d *id:TEXT:b v:INT4",
+                ">1 r *id:TEXT:c v:INT4:4",
+            ],
+            ["A|2 c|4 a|5 d|6", "c|4 a|5 d|6"],
+        ),
+        // The second refill does not count what the first has confirmed, and the first one's end removes nothing.
+        (
+            &[
+                "<1 r *id:TEXT:a v:INT4:1",
+                "<2 r *id:TEXT:b v:INT4:3",
+                ">1 r *id:TEXT:b v:INT4:3",
+                ">2 r *id:TEXT:c v:INT4:4",
+            ],
+            ["a|1 A|2 b|3 c|4", "b|3 c|4"],
+        ),
+        (&["<1 t", "r id:TEXT:x *v:INT8:2", ">1 r id:TEXT:y *v:INT8:9"], ["a|1 x|2 b|3 c|4", "x|2 y|9"]),
+        // The old rows lack the new key.
+        (
+            &["<1 t", "r id:TEXT:x v:INT4:1 *k:INT4:1", ">1 r id:TEXT:y v:INT4:2 *k:INT4:2"],
+            ["x|1|1", "x|1|1 y|2|2"],
+        ),
+        (&["<1 t", "t"], ["a|1 A|2 b|3 c|4", ""]),
+    ];
+    cases.map(|(lines, tables)| (script(&[&old, lines].concat()), tables)).into()
 }
 
 /// An insert of MySQL, whose first field is the key. All such events are from the same second.

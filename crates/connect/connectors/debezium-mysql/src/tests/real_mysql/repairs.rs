@@ -1,5 +1,8 @@
 //! Tables that enter the filters, and DDL that changes rows without row events.
 
+use klamm_connect_api::refill::RefillMark;
+
+use super::gaps::lose_log;
 use super::own_server::on_each;
 use super::shop::Shop;
 
@@ -100,11 +103,39 @@ fn rows_that_ddl_removes_during_an_interrupted_snapshot_are_repaired_or_reported
             shop.sql("DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (5), (6)").await;
             shop.expect(if repairs { "t c5 c6 r5" } else { "c5 c6 r5" }).await;
             shop.crash();
-            shop.expect("r5 r6").await;
+            // Only an incremental snapshot can end the refill that the truncate event has begun.
+            shop.expect(if repairs { "r5 r6 r5 r6" } else { "r5 r6" }).await;
             shop.sql("INSERT t VALUES (7)").await;
             shop.expect("c7").await;
             assert!(!shop.snapshots().contains("jobs"));
             assert_eq!(shop.snapshots().contains("with_leftovers"), !repairs);
+        }
+    });
+}
+
+#[test]
+#[ignore = "starts MySQL and MariaDB"]
+fn a_gap_in_the_log_and_a_request_give_refills() {
+    on_each(async |server| {
+        let mut shop = Shop::streaming(server).await;
+        shop.crash();
+        shop.sql("DELETE FROM t WHERE id = 1; INSERT t (id) VALUES (3)").await;
+        lose_log(&mut shop).await;
+        shop.set("snapshot.mode", "when_needed");
+        shop.set("klamm.snapshot.on.schema.change", true);
+        shop.set("skipped.operations", "none");
+        shop.expect("r2 r3 t r2 r3").await;
+        let marks = |shop: &Shop| Vec::from_iter(shop.records.iter().filter_map(RefillMark::of));
+        shop.until(|shop| marks(shop).len() == 2).await;
+        assert!(!shop.warnings().contains("deletes that were missed"));
+
+        shop.request("shop.t").await.unwrap();
+        shop.until(|shop| marks(shop).len() == 4).await;
+        for pair in marks(&shop).chunks(2) {
+            assert!(
+                matches!(pair, [RefillMark::Begin(one), RefillMark::End(other)] if one == other),
+                "{pair:?}"
+            );
         }
     });
 }

@@ -1,9 +1,10 @@
 //! Incremental snapshots, and what a snapshot leaves out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use klamm_base::rng::{Rng, SeededRng};
+use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Action, Connector, Record, Source, Value};
 use klamm_connect_postgres::connection::Connection;
 use serde_json::json;
@@ -336,4 +337,56 @@ fn the_changes_of_a_renamed_partitioned_table_follow_its_snapshot() {
         task.source.close().await;
         database.drop_slots().await;
     });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL in KLAMM_TEST_POSTGRES"]
+fn a_refill_confirms_each_row_despite_changes_and_restarts_randomized() {
+    for seed in klamm_testing::random::seeds(0..4) {
+        run(refill_randomly(&mut SeededRng::new(seed)));
+    }
+}
+
+async fn refill_randomly(rng: &mut SeededRng) {
+    let mut database = Database::create("refill", ITEMS).await;
+    let more = [&REPAIRS[..], &[NO_DATA, SMALL_CHUNKS]].concat();
+    let mut task = database.open(&more, None).await.expect("a task");
+    let action = Action {
+        name: "snapshot".into(),
+        arguments: json!({ "tables": ["public.items"] }),
+        sources: Vec::new(),
+    };
+    PostgresSource::act(&action, &settings(database.properties(&more)), &context(None))
+        .await
+        .expect("a request");
+    let (start, mut log) = (Instant::now(), Vec::new());
+    while !log.iter().any(|record| matches!(RefillMark::of(record), Some(RefillMark::End(_)))) {
+        assert!(start.elapsed() < PATIENCE);
+        let [id, other] = [(); 2].map(|()| rng.below(90) as i64 - 10);
+        let changes = [
+            format!("DELETE FROM items WHERE id BETWEEN {id} AND {id} + 3"),
+            format!("INSERT INTO items (id, n) VALUES ({id}, 0) ON CONFLICT DO NOTHING"),
+            format!(
+                "UPDATE items SET id = {other} WHERE id = {id} AND NOT EXISTS (SELECT FROM items WHERE id = {other})"
+            ),
+        ];
+        database.sql(&changes[rng.below(3) as usize]).await;
+        log.extend(task.poll().await.expect("a poll"));
+        if rng.below(10) == 0 {
+            let offset = task.offset.take();
+            task.source.close().await;
+            task = database.open(&more, offset.as_ref()).await.expect("a task");
+        }
+    }
+    database.step("SELECT").await;
+    log.extend(task.until_marker().await);
+
+    // A sink keeps exactly the rows that have had an event since the beginning.
+    let begin = log.iter().rposition(|record| matches!(RefillMark::of(record), Some(RefillMark::Begin(_))));
+    let id = |row: &String| row.split(' ').next().expect("an id").to_owned();
+    let confirmed = BTreeSet::from_iter(replay(&log[begin.expect("a beginning")..]).iter().map(id));
+    let rows = database.connection.query("SELECT id FROM items").await.expect("rows");
+    assert_eq!(confirmed, rows.iter().map(|row| row.text(0).to_owned()).collect());
+    task.source.close().await;
+    database.drop_slots().await;
 }

@@ -5,6 +5,7 @@ use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Failure, FailureKind, Origin, SinkRecord};
 use tokio::time::Instant;
 
@@ -41,6 +42,8 @@ pub struct Applier {
     topics: HashMap<Arc<str>, Vec<usize>>,
     /// The rows and tombstones that are not yet written.
     pending: Vec<SinkRecord>,
+    /// Those of them that confirm a row of a refill, with the positions of their tables.
+    pub confirmed: Vec<(usize, SinkRecord)>,
     /// The tables with a history that have got events since the last write.
     advanced: BTreeSet<usize>,
     /// The record of the last delete event, which its tombstone only repeats.
@@ -56,6 +59,7 @@ impl Applier {
             tables: Vec::new(),
             topics: HashMap::new(),
             pending: Vec::new(),
+            confirmed: Vec::new(),
             advanced: BTreeSet::new(),
             last_delete: None,
             next_expiry: Instant::now() + EXPIRY_INTERVAL,
@@ -98,6 +102,9 @@ impl Applier {
 
     /// The positions are stored first, so that no task takes an event for new that is older than these rows.
     async fn write_pending(&mut self) -> Result<(), Failure> {
+        if !self.confirmed.is_empty() {
+            Box::pin(self.confirm_rows()).await?;
+        }
         let mut tables: Vec<&Table> =
             take(&mut self.advanced).into_iter().map(|index| &self.tables[index]).collect();
         // One order for all tasks avoids deadlocks.
@@ -144,6 +151,8 @@ impl Applier {
             table.warn("repeats", message, &self.writer.context);
             return Ok(false);
         }
+        let begins_refill =
+            RefillMark::of(&event.sink.record).is_some() && Box::pin(self.begin_refill(index, event)).await?;
         if event.operation != Operation::Truncate {
             self.read_row(index, event).await?;
             // A table that was created again has lost its state.
@@ -157,7 +166,8 @@ impl Applier {
             self.advanced.insert(index);
         }
         event.sink.record.topic = table.name.clone();
-        match event.operation {
+        let is_written = match event.operation {
+            Operation::Truncate if begins_refill => Ok(false),
             Operation::Truncate => Box::pin(self.truncate(index, event)).await.map(|()| false),
             Operation::Delete | Operation::Tombstone => self.delete(index, event, following).await,
             _ if event.sink.record.value.value.is_null() => {
@@ -173,7 +183,11 @@ impl Applier {
                 }
                 Ok(true)
             }
+        }?;
+        if is_written && self.tables[index].refill.is_some() && !event.sink.record.value.value.is_null() {
+            Box::pin(self.note_refilled_row(index, event)).await?;
         }
+        Ok(is_written)
     }
 
     fn repeats_delete(&mut self, event: &Event) -> bool {
@@ -215,6 +229,7 @@ impl Applier {
         }
         let table =
             Box::pin(Table::open(topic, source.clone(), &self.options, &mut self.writer.connection)).await?;
+        table.report_refill(&self.writer.context);
         let index = self.tables.len();
         self.tables.push(table);
         self.topics.entry(topic.clone()).or_default().push(index);

@@ -18,7 +18,12 @@ impl Applier {
             return Ok(());
         }
         self.flush().await?;
-        Ok(self.tables[index].truncate(event, &mut self.writer).await?)
+        let table = &mut self.tables[index];
+        table.truncate(event, &mut self.writer).await?;
+        if table.refill.is_some() {
+            table.cancel_refill(None, &mut self.writer).await?;
+        }
+        Ok(())
     }
 
     /// Turns the event into a tombstone, and returns whether the writer gets it.

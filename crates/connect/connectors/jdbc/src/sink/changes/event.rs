@@ -82,8 +82,9 @@ impl Event {
             KeyReplacement::Headers => {
                 let mut fields = Vec::new();
                 let mut values = Vec::new();
-                // Debezium's own headers differ between the events of a row.
-                for header in record.headers.iter().filter(|header| !header.key.starts_with("__debezium.")) {
+                // The source's own headers differ between the events of a row.
+                let is_own = |key: &str| key.starts_with("__debezium.") || key.starts_with("__klamm.");
+                for header in record.headers.iter().filter(|header| !is_own(&header.key)) {
                     let schema =
                         header.value.schema.clone().unwrap_or_else(|| Schema::required(Type::String));
                     fields.push(Field::new(header.key.clone(), schema));

@@ -54,7 +54,12 @@ impl Applier {
         }
         if !table.known[found].fits && !table.is_outdated(&reading, event.position) {
             self.flush().await?;
-            Box::pin(self.tables[index].evolve(found, event, &self.options, &mut self.writer)).await?;
+            let evolved =
+                Box::pin(self.tables[index].evolve(found, event, &self.options, &mut self.writer)).await;
+            if let Err(failure) = evolved {
+                Box::pin(self.empty_instead(index, event, failure.into())).await?;
+                Box::pin(self.tables[index].evolve(found, event, &self.options, &mut self.writer)).await?;
+            }
         }
         // The `before` of a delete has null for the values that the log lacks.
         if event.operation != Operation::Delete {

@@ -10,6 +10,7 @@
 //! - `reading`: the fields of an event as columns; `types`: the types of these
 //! - `history`: the newest columns, and old events; `evolution`: the steps that change a table
 //! - `applier`, `fitting`, `deletes`: the steps for each event; `moves`: changed keys
+//! - `marks`: the steps for the events of a refill; `refill`: removes the rows that it does not confirm
 //! - `table`: what is known of one; `altering`: changes it; `order`: empties it, and records its partitions
 //! - `state`: the table for what must be kept; `pending`: changes that a crash has interrupted
 
@@ -20,6 +21,7 @@ mod event;
 mod evolution;
 mod fitting;
 mod history;
+mod marks;
 mod moves;
 mod notices;
 pub mod options;
@@ -27,6 +29,7 @@ mod order;
 mod pending;
 mod position;
 mod reading;
+mod refill;
 pub mod routing;
 mod settings;
 mod state;

@@ -32,6 +32,8 @@ pub struct Options {
     pub postgis_schema: String,
     /// The quoted name.
     pub state_table: String,
+    /// Its quoted schema with a dot, if the setting names one.
+    state_schema: String,
     included: Vec<String>,
     excluded: Vec<String>,
 }
@@ -47,6 +49,9 @@ impl Options {
                 "expected table or schema.table",
             ));
         };
+        let mut parts = names.quoted_parts(settings.text(&STATE_TABLE), &str::to_owned).unwrap_or_default();
+        parts.pop();
+        let state_schema = parts.into_iter().map(|part| part + ".").collect();
         let format = if settings.is_set(&FORMAT) { FORMAT } else { OLD_FORMAT };
         let Some(routing) = Routing::new(settings.text(&format), names) else {
             let reason = "expected table or schema.table, with the variables ${topic} and ${source.NAME}";
@@ -62,9 +67,15 @@ impl Options {
             allows_missing: settings.flag(&ALLOWS_MISSING),
             postgis_schema: settings.text(&POSTGIS_SCHEMA).to_owned(),
             state_table,
+            state_schema,
             included: list(&INCLUDED),
             excluded: list(&EXCLUDED),
         })
+    }
+
+    /// Gives a quoted name the schema of the state's table.
+    pub fn beside_state(&self, name: &str) -> String {
+        format!("{}{name}", self.state_schema)
     }
 
     /// Applies `field.include.list` and `field.exclude.list`. As in Debezium, a topic that no included field

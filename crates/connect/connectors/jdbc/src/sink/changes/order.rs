@@ -76,6 +76,18 @@ impl Table {
         Ok(release(&mut writer.connection).await?)
     }
 
+    /// Does what the truncate event at the beginning of a refill has asked for. `event` is the first row after it.
+    pub async fn empty_for_refill(&mut self, event: &Event, writer: &mut Writer) -> Result<(), Failure> {
+        self.lock_refill(&mut writer.connection).await?;
+        writer.check_ownership(&event.sink).await?;
+        let connection = &mut writer.connection;
+        if self.refill.as_ref().is_some_and(|refill| refill.may_empty && !refill.is_listed) {
+            self.empty(event, connection).await?;
+        }
+        end_locked(connection, "COMMIT").await?;
+        self.cancel_refill(None, writer).await
+    }
+
     async fn empty(&self, event: &Event, connection: &mut Connection) -> Result<(), Failure> {
         self.set_barrier(event.position.unwrap_or_default(), connection).await?;
         if !load_columns(connection, &self.name).await?.table_exists() {

@@ -19,6 +19,8 @@ pub const PARTITION: &str = "partition";
 pub const BARRIER: &str = "barrier";
 /// The values of a row before its key has changed.
 pub const MOVED_ROW: &str = "moved row";
+/// A refill that has not ended.
+pub const REFILL: &str = "refill";
 /// Only in MySQL: the history that applies once a change of the table has succeeded.
 pub const PENDING: &str = "pending";
 

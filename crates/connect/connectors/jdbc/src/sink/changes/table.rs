@@ -10,6 +10,7 @@ use super::options::Options;
 use super::pending;
 use super::position::Position;
 use super::reading::{Projection, Reading};
+use super::refill::Refill;
 use super::routing::source_id;
 use super::state::{HISTORY, State};
 use crate::database::Connection;
@@ -44,6 +45,7 @@ pub struct Table {
     pub known: Vec<Known>,
     /// The partitions that this task has registered.
     pub partitions: Vec<TopicPartition>,
+    pub refill: Option<Refill>,
     /// The subjects of the warnings that are shown.
     warnings: Vec<&'static str>,
 }
@@ -69,12 +71,14 @@ impl Table {
             latest: Position::default(),
             known: Vec::new(),
             partitions: Vec::new(),
+            refill: None,
             warnings: Vec::new(),
         };
         if options.evolves && table.columns.table_exists() {
             pending::wait(&table.state, &table.name, connection).await?;
             table.load_history(connection).await?;
         }
+        table.load_refill(connection).await?;
         Ok(table)
     }
 

@@ -18,12 +18,15 @@ pub async fn run(connection: &mut Connection, alteration: &Alteration<'_>) -> Re
     Ok(())
 }
 
-pub async fn truncate(connection: &mut Connection, table: &str) -> Result<(), Failure> {
-    // Tables that inherit from this one keep their rows. A partitioned table refuses ONLY.
+/// Names a table without those that inherit from it, but with its partitions.
+pub async fn own_rows(connection: &mut Connection, table: &str) -> Result<String, Failure> {
     let sql = "SELECT 1 FROM pg_class WHERE oid = to_regclass($1) AND relkind = 'p'";
     let is_partitioned = !connection.query_with(sql, &[table]).await?.rows.is_empty();
-    let only = if is_partitioned { "" } else { "ONLY " };
-    let sql = format!("TRUNCATE {only}{table}");
+    Ok(if is_partitioned { table.to_owned() } else { format!("ONLY {table}") })
+}
+
+pub async fn truncate(connection: &mut Connection, table: &str) -> Result<(), Failure> {
+    let sql = format!("TRUNCATE {}", own_rows(connection, table).await?);
     connection.query(&sql).await.map_err(|error| refusal(&sql, error))?;
     Ok(())
 }

@@ -3,7 +3,7 @@
 use klamm_connect_api::{Record, SchemaAndValue, SinkRecord, Type, Value};
 
 use super::database::Database;
-use crate::tests::events::{event, mysql_event, swapped_keys};
+use crate::tests::events::{event, mysql_event, refills, swapped_keys};
 use crate::tests::records::{at_offset, object, optional};
 
 /// The rows are the expected ones after all events, and after they are repeated from each one on.
@@ -111,5 +111,32 @@ async fn the_copy_has_the_case_of_a_name_and_the_impossible_date_of_its_source()
         database.apply(&events).await.unwrap();
         assert_eq!(database.table().await, ["1|2023-02-30", "2|2023-02-30"]);
         assert!(database.rows("SHOW COLUMNS FROM t").await[1].starts_with("Day|date"));
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs MySQL and MariaDB"]
+async fn a_refill_keeps_the_rows_until_its_end_and_survives_restarts() {
+    let rows = async |database: &mut Database| database.rows("SELECT * FROM t ORDER BY v").await.join(" ");
+    for (events, [during, after]) in refills() {
+        for mut database in Database::both("refill", &[]).await {
+            for (event, place) in events.iter().zip(1..) {
+                database.apply(std::slice::from_ref(event)).await.unwrap();
+                if place + 1 == events.len() {
+                    assert_eq!(rows(&mut database).await, during);
+                }
+            }
+            for first in (0..=events.len()).rev() {
+                database.apply(&events[first..]).await.unwrap();
+                assert_eq!(
+                    rows(&mut database).await,
+                    after,
+                    "from {first}: {:?}",
+                    database.context.warnings.all()
+                );
+            }
+            assert!(!database.context.warnings.all().concat().contains("its source lacks"));
+            assert_eq!(database.rows("SHOW TABLES").await, ["klamm_sink_state", "t"]);
+        }
     }
 }

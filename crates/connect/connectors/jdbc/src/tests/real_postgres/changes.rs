@@ -1,10 +1,12 @@
 //! Change events with Debezium's sink: changed tables, repeated events, and several partitions.
 
-use klamm_connect_api::{Connector, Failure, FailureKind, SchemaAndValue, Settings, Sink, SinkRecord, Type};
+use klamm_connect_api::{
+    Connector, Context, Failure, FailureKind, SchemaAndValue, Settings, Sink, SinkRecord, Type,
+};
 
 use super::database::Database;
 use crate::DebeziumSink;
-use crate::tests::events::{COPY, event, mysql_event, mysql_types, swapped_keys};
+use crate::tests::events::{COPY, event, mysql_event, mysql_types, refills, script, swapped_keys};
 use crate::tests::records::{optional, row};
 
 fn in_other_partition(mut event: SinkRecord) -> SinkRecord {
@@ -23,15 +25,22 @@ async fn apply_with(
     more: &[(&str, &str)],
     events: &[SinkRecord],
 ) -> Result<String, Failure> {
+    let context = database.context();
+    sink(database, more, &context).await?.put(events.to_vec()).await?;
+    Ok(context.warnings.all().concat())
+}
+
+async fn sink(
+    database: &Database,
+    more: &[(&str, &str)],
+    context: &Context,
+) -> Result<DebeziumSink, Failure> {
     let options = &database.options;
     let url =
         format!("jdbc:postgresql://{}:{}/{}?user=postgres", options.host, options.port, options.database);
     let pairs = [&COPY[..], more, &[("connection.url", url.as_str())]].concat();
     let settings = Settings::of(DebeziumSink::SETTINGS, &pairs).unwrap();
-    let context = database.context();
-    let mut sink = DebeziumSink::open(&settings, &context).await?;
-    sink.put(events.to_vec()).await?;
-    Ok(context.warnings.all().concat())
+    DebeziumSink::open(&settings, context).await
 }
 
 /// The rows are the expected ones after all events, and after they are repeated from each one on.
@@ -154,4 +163,103 @@ async fn the_types_of_mysql_keep_their_values() {
     ]
     .join("|");
     check_with_repeats("mysql_types", &[mysql_event(1, mysql_types())], &[&expected]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_refill_keeps_the_rows_until_its_end_and_survives_restarts() {
+    let rows = async |database: &mut Database| database.rows("SELECT * FROM s.t ORDER BY v").await.join(" ");
+    for (events, [during, after]) in refills() {
+        let mut database = Database::new("refill", "").await;
+        for (event, place) in events.iter().zip(1..) {
+            apply(&database, std::slice::from_ref(event)).await.unwrap();
+            if place + 1 == events.len() {
+                assert_eq!(rows(&mut database).await, during);
+            }
+        }
+        for first in (0..=events.len()).rev() {
+            assert_eq!(
+                apply_with(&database, &[], &events[first..])
+                    .await
+                    .unwrap()
+                    .matches("snapshot is complete")
+                    .count(),
+                0
+            );
+            assert_eq!(rows(&mut database).await, after, "from {first}");
+        }
+        assert!(database.rows("SELECT 1 FROM pg_tables WHERE tablename ^@ 'klamm_refill'").await.is_empty());
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_refill_that_fails_is_reported_until_another_one_succeeds() {
+    let mut database = Database::new("void_refill", "").await;
+    let [a, b] = ["r *id:INT4:1", "r *id:INT4:2"];
+    let events =
+        script(&[a, b, &format!("<1 {b}"), &format!(">1 {b}"), b, &format!("<2 {b}"), &format!(">2 {b}")]);
+    assert!(
+        apply_with(&database, &[], &events[..3]).await.unwrap().contains("until its snapshot is complete")
+    );
+    database.rows("CREATE TABLE notes (id int REFERENCES s.t); INSERT INTO notes VALUES (1)").await;
+    for part in [&events[3..4], &events[4..5]] {
+        assert!(apply_with(&database, &[], part).await.unwrap().contains("violates foreign key"));
+    }
+    database.rows("DROP TABLE notes").await;
+    assert_eq!(apply_with(&database, &[], &events[5..]).await.unwrap(), "");
+    assert_eq!(database.rows("TABLE s.t").await, ["2"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_table_with_a_second_unique_index_is_emptied_instead() {
+    let table = "CREATE SCHEMA s; CREATE TABLE s.t (id int PRIMARY KEY, v int UNIQUE)";
+    let mut database = Database::new("unique_refill", table).await;
+    apply(&database, &script(&["c *id:INT4:1 v:INT4:7", "<1 t", ">1 r *id:INT4:2 v:INT4:7"])).await.unwrap();
+    assert_eq!(database.rows("TABLE s.t").await, ["2|7"]);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_refill_removes_nothing_if_rows_may_be_unconfirmed() {
+    let events = script(&["r *id:INT4:1", "r *id:INT4:2", "<1 r *id:INT4:2", ">1 r *id:INT4:2"]);
+    let mut flattened = events.clone();
+    for SinkRecord { record, origin } in &mut flattened {
+        record.value = SchemaAndValue::schemaless(record.value.value.get("after").unwrap().clone());
+        origin.partition.topic = "p.s.t".into();
+    }
+    let mut late_partition = events.clone();
+    late_partition.insert(3, in_other_partition(event(0, "r", "*id:INT4:1")));
+    let rounding = [("klamm.allow.rounding", "true")];
+    for (events, more, cause) in [
+        (&flattened, &[][..], "flattened"),
+        (&late_partition, &[], "order with"),
+        (&events, &rounding, "rounding"),
+    ] {
+        let mut database = Database::new("doubtful_refill", "").await;
+        let warnings = apply_with(&database, more, events).await.unwrap();
+        assert!(warnings.contains(cause), "{warnings}");
+        assert_eq!(database.rows("TABLE s.t ORDER BY 1").await, ["1", "2"]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_replaced_task_cannot_repeat_a_refill() {
+    let mut database = Database::new("fenced_refill", "").await;
+    let events = script(&["r *id:INT4:1", "<1 t", ">1 r *id:INT4:1", "c *id:INT4:2"]);
+    let open = async || {
+        let mut sink =
+            sink(&database, &[("klamm.offsets.table", "offsets")], &database.context()).await.unwrap();
+        sink.assigned(std::slice::from_ref(&events[0].origin.partition), &mut Default::default())
+            .await
+            .unwrap();
+        sink
+    };
+    let mut replaced = open().await;
+    replaced.put(events[..1].to_vec()).await.unwrap();
+    open().await.put(events[1..].to_vec()).await.unwrap();
+    assert!(replaced.put(events[1..].to_vec()).await.is_err());
+    assert_eq!(database.rows("TABLE s.t ORDER BY 1").await, ["1", "2"]);
 }

@@ -1,0 +1,172 @@
+//! Puts the marks of a [refill](klamm_connect_api::refill) on the events of a snapshot.
+//!
+//! A mark needs an event. If there is neither a truncate event for the beginning nor a row in the last chunk for the end,
+//! a further chunk is read from the table's start, and only its first row is published. The beginning cannot be on the
+//! first real chunk, because a row that is inserted while that is read would be in no later event.
+
+use klamm_connect_api::Record;
+use klamm_connect_api::refill::RefillMark;
+use serde::{Deserialize, Serialize};
+
+use super::queue::{Cursor, Job, TableKey};
+use crate::clock::random_bits;
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Refill {
+    /// A row must carry the beginning. A requested snapshot has this state without storing it.
+    Wanted,
+    Begun(u64),
+    /// All rows are published, and one of them must carry the end.
+    Ending(u64),
+}
+
+/// The records of a chunk whose end the stream has reached.
+pub struct DueChunk {
+    pub records: Vec<Record>,
+    /// The cursor after them; `None` if they are the last ones.
+    pub next: Option<Cursor>,
+    /// The query has found no row, and the stream has had no change of the table since.
+    pub is_table_empty: bool,
+}
+
+/// What follows a chunk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AfterChunk {
+    Continue,
+    /// The table is empty. A truncate event must say that, and then the job is complete.
+    Truncate,
+    Complete,
+}
+
+impl<T: TableKey> Job<T> {
+    /// Whether a sink waits for the end of this job's refill.
+    pub fn has_open_refill(&self) -> bool {
+        matches!(self.refill, Some(Refill::Begun(_) | Refill::Ending(_)))
+    }
+
+    /// Whether it has, or will have, the marks of a refill if the settings allow them.
+    pub(super) fn is_refill(&self) -> bool {
+        let has_all_rows = self.condition.is_none() && self.surrogate_key.is_none();
+        self.refill.is_some() || (self.is_requested() && has_all_rows && self.cursor.is_none())
+    }
+
+    /// Marks the truncate event that the job has owed. With `may_refill` no event is skipped, so it ends `out`.
+    pub fn note_truncate(&mut self, out: &mut [Record], may_refill: bool) {
+        self.truncates = false;
+        // With a surrogate key, a row can move behind the cursor without an event.
+        if let Some(event) = out.last_mut().filter(|_| may_refill && self.surrogate_key.is_none()) {
+            self.begin_refill(event);
+        }
+    }
+
+    fn begin_refill(&mut self, record: &mut Record) {
+        let id = random_bits() as u64;
+        RefillMark::Begin(id).add_to(record);
+        self.refill = Some(Refill::Begun(id));
+    }
+
+    /// Adds the records of a chunk to `out`, and moves the cursor. `may_refill` says whether a refill may begin.
+    pub fn deliver(&mut self, chunk: DueChunk, may_refill: bool, out: &mut Vec<Record>) -> AfterChunk {
+        let DueChunk { mut records, next, is_table_empty } = chunk;
+        let is_beginning = may_refill && self.is_refill() && !self.has_open_refill();
+        if is_beginning || matches!(self.refill, Some(Refill::Ending(_))) {
+            return self.deliver_mark(records.into_iter().next(), is_table_empty, out);
+        }
+        self.cursor = next;
+        if let Some(Refill::Begun(id)) = self.refill.filter(|_| self.cursor.is_none()) {
+            let Some(last) = records.last_mut() else {
+                self.refill = Some(Refill::Ending(id));
+                return AfterChunk::Continue;
+            };
+            RefillMark::End(id).add_to(last);
+        }
+        // A refill must not begin in the middle of the table if the settings change.
+        self.refill.take_if(|refill| *refill == Refill::Wanted);
+        out.append(&mut records);
+        if self.cursor.is_some() { AfterChunk::Continue } else { AfterChunk::Complete }
+    }
+
+    fn deliver_mark(
+        &mut self,
+        first: Option<Record>,
+        is_table_empty: bool,
+        out: &mut Vec<Record>,
+    ) -> AfterChunk {
+        let Some(mut record) = first else {
+            return match (is_table_empty, self.refill) {
+                (false, _) => AfterChunk::Continue,
+                (true, Some(_)) => AfterChunk::Truncate,
+                // No sink waits for an end, and a truncate event stops some consumers.
+                (true, None) => AfterChunk::Complete,
+            };
+        };
+        let after = if let Some(Refill::Ending(id)) = self.refill {
+            RefillMark::End(id).add_to(&mut record);
+            AfterChunk::Complete
+        } else {
+            self.begin_refill(&mut record);
+            AfterChunk::Continue
+        };
+        out.push(record);
+        after
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_connect_api::SchemaAndValue;
+
+    use super::super::Queue;
+    use super::AfterChunk::*;
+    use super::*;
+
+    /// Delivers a number of rows. Each published one is `b`, `e` or `r` in the result.
+    fn deliver(job: &mut Job<u32>, rows: usize, has_more: bool) -> (String, AfterChunk) {
+        let records = vec![Record::new("t", SchemaAndValue::NULL); rows];
+        let next = has_more.then(|| Cursor { order: String::new(), values: Vec::new() });
+        let mut out = Vec::new();
+        let after = job.deliver(DueChunk { records, next, is_table_empty: false }, true, &mut out);
+        let letter = |record| match RefillMark::of(record) {
+            Some(RefillMark::Begin(_)) => 'b',
+            Some(RefillMark::End(_)) => 'e',
+            None => 'r',
+        };
+        (out.iter().map(letter).collect(), after)
+    }
+
+    #[test]
+    fn a_mark_waits_for_a_row_that_carries_it() {
+        let mut job = Job::new(1);
+        for (rows, has_more, letters, after) in [
+            (0, false, "", Continue),
+            (2, true, "b", Continue),
+            (2, true, "rr", Continue),
+            (0, false, "", Continue),
+            (2, true, "e", Complete),
+        ] {
+            assert_eq!(deliver(&mut job, rows, has_more), (letters.to_owned(), after));
+        }
+        assert_eq!(deliver(&mut Job::repair(1, false), 2, false), ("rr".to_owned(), Complete));
+    }
+
+    #[test]
+    fn only_a_refill_that_has_begun_ends_with_a_truncate_event() {
+        for (refill, after) in [(None, Complete), (Some(Refill::Ending(1)), Truncate)] {
+            let chunk = DueChunk { records: Vec::new(), next: None, is_table_empty: true };
+            assert_eq!(Job { refill, ..Job::new(1) }.deliver(chunk, true, &mut Vec::new()), after);
+        }
+    }
+
+    #[test]
+    fn a_job_that_replaces_a_refill_is_one_too() {
+        let mut queue = Queue::default();
+        queue.add(Job::new(1));
+        deliver(&mut queue.jobs[0], 1, false);
+        queue.stop(|_| true);
+        queue.add(Job { surrogate_key: Some("x".to_owned()), ..Job::new(1) });
+        queue.add(Job::repair(1, false));
+        assert_eq!(deliver(&mut queue.jobs[0], 2, false), ("b".to_owned(), Continue));
+        assert_eq!(deliver(&mut queue.jobs[0], 2, false), ("re".to_owned(), Complete));
+    }
+}
