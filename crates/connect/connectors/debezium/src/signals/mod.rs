@@ -8,7 +8,7 @@ mod refill;
 mod signal;
 mod topic;
 
-pub use queue::{Cursor, Job, Queue, TableKey};
-pub use refill::{AfterChunk, DueChunk, Refill};
+pub use queue::{Cursor, Job, Queue, Refill, TableKey};
+pub use refill::{AfterChunk, DueChunk};
 pub use signal::Signal;
 pub use topic::{SignalTopic, consumer};

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::refill::Refill;
 use crate::offset::is_default;
 
 /// What identifies a table in a database.
@@ -54,6 +53,17 @@ pub struct Job<T: TableKey> {
     pub serial: u64,
 }
 
+/// How far a job has come with the marks of a [refill](klamm_connect_api::refill).
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Refill {
+    /// A row must carry the beginning. A requested snapshot has this state without storing it.
+    Wanted,
+    Begun(u64),
+    /// All rows are published, and one of them must carry the end.
+    Ending(u64),
+}
+
 /// The last row that has been copied.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Cursor {
@@ -78,6 +88,17 @@ impl<T: TableKey> Job<T> {
     /// Whether only a user has called for it.
     pub fn is_requested(&self) -> bool {
         !self.is_first && !self.is_repair
+    }
+
+    /// Whether a sink waits for the end of this job's refill.
+    pub fn has_open_refill(&self) -> bool {
+        matches!(self.refill, Some(Refill::Begun(_) | Refill::Ending(_)))
+    }
+
+    /// Whether it has, or will have, the marks of a refill if the settings allow them.
+    pub(super) fn is_refill(&self) -> bool {
+        let has_all_rows = self.condition.is_none() && self.surrogate_key.is_none();
+        self.refill.is_some() || (self.is_requested() && has_all_rows && self.cursor.is_none())
     }
 
     /// Whether it copies all the rows that `other` would.

@@ -6,20 +6,9 @@
 
 use klamm_connect_api::Record;
 use klamm_connect_api::refill::RefillMark;
-use serde::{Deserialize, Serialize};
 
-use super::queue::{Cursor, Job, TableKey};
+use super::queue::{Cursor, Job, Refill, TableKey};
 use crate::clock::random_bits;
-
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Refill {
-    /// A row must carry the beginning. A requested snapshot has this state without storing it.
-    Wanted,
-    Begun(u64),
-    /// All rows are published, and one of them must carry the end.
-    Ending(u64),
-}
 
 /// The records of a chunk whose end the stream has reached.
 pub struct DueChunk {
@@ -40,17 +29,6 @@ pub enum AfterChunk {
 }
 
 impl<T: TableKey> Job<T> {
-    /// Whether a sink waits for the end of this job's refill.
-    pub fn has_open_refill(&self) -> bool {
-        matches!(self.refill, Some(Refill::Begun(_) | Refill::Ending(_)))
-    }
-
-    /// Whether it has, or will have, the marks of a refill if the settings allow them.
-    pub(super) fn is_refill(&self) -> bool {
-        let has_all_rows = self.condition.is_none() && self.surrogate_key.is_none();
-        self.refill.is_some() || (self.is_requested() && has_all_rows && self.cursor.is_none())
-    }
-
     /// Marks the truncate event that the job has owed. With `may_refill` no event is skipped, so it ends `out`.
     pub fn note_truncate(&mut self, out: &mut [Record], may_refill: bool) {
         self.truncates = false;

@@ -12,6 +12,11 @@ use super::statements::{queue, run_all, send_rows};
 use crate::database::{Connection, Error};
 use klamm_connect_postgres::connection::Error as PostgresError;
 
+/// The SQLSTATE for a text with the character NUL.
+const INVALID_CHARACTER: &str = "22021";
+const STORE_AS_BYTES: &str = "no text of PostgreSQL can have the character NUL. The sink for change events keeps it if the \
+    source has column.propagate.source.type, after `ALTER TABLE t ALTER c TYPE bytea USING convert_to(c, 'UTF8')`";
+
 /// Positions in [`Rows::rows`] in ascending order, with the reasons.
 pub type Refused = Vec<(usize, Failure)>;
 
@@ -81,6 +86,9 @@ impl Search<'_> {
         let violates_not_null = error.has_code("23502", 1048) || error.has_code("23502", 1364);
         if !violates_not_null {
             return match error {
+                Error::Postgres(cause) if cause.code() == Some(INVALID_CHARACTER) => {
+                    Failure::bad_record(message).remedy(STORE_AS_BYTES)
+                }
                 Error::Postgres(_) => Failure { kind: error.kind(), message },
                 Error::Mysql(error) => mysql::errors::of_row(error, message),
             };

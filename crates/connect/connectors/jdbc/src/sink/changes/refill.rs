@@ -9,11 +9,10 @@
 use std::time::SystemTime;
 
 use klamm_connect_api::{Context, Failure, FailureKind, Record, SchemaAndValue, SinkRecord};
-use serde_json::{Value as Json, json};
 
 use super::event::{Event, Operation};
 use super::options::Options;
-use super::state::{Entry, REFILL};
+use super::state::{Entry, REFILL, Refill};
 use super::table::Table;
 use crate::database::{Connection, Dialect};
 use crate::sink::catalog::load_columns;
@@ -22,39 +21,6 @@ use crate::sink::refusals::Search;
 use crate::sink::rows::Rows;
 use crate::sink::statements::end_locked;
 use crate::sink::writer::Writer;
-
-/// A refill that has not ended, as the state has it.
-#[derive(Clone)]
-pub struct Refill {
-    pub id: u64,
-    /// The offset of the event with the beginning. Earlier events confirm nothing if they are repeated.
-    pub offset: i64,
-    /// The quoted name of the list.
-    list: String,
-    pub is_listed: bool,
-    /// It replaces a truncation, so the table may still be emptied before the first row.
-    pub may_empty: bool,
-    /// Why it is void.
-    pub failure: Option<String>,
-}
-
-impl Refill {
-    fn to_json(&self) -> Json {
-        let Refill { id, offset, list, is_listed, may_empty, failure } = self;
-        json!({"id": id, "offset": offset, "list": list, "listed": is_listed, "may_empty": may_empty, "failure": failure})
-    }
-
-    fn from_json(json: &Json) -> Option<Refill> {
-        Some(Refill {
-            id: json["id"].as_u64()?,
-            offset: json["offset"].as_i64()?,
-            list: json["list"].as_str()?.to_owned(),
-            is_listed: json["listed"].as_bool()?,
-            may_empty: json["may_empty"].as_bool()?,
-            failure: json["failure"].as_str().map(str::to_owned),
-        })
-    }
-}
 
 impl Table {
     pub async fn load_refill(&mut self, connection: &mut Connection) -> Result<(), Failure> {

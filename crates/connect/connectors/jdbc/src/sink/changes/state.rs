@@ -2,7 +2,7 @@
 //! first needed.
 
 use klamm_connect_api::Failure;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::position::Position;
 use crate::database::{Connection, Dialect, Row};
@@ -31,6 +31,39 @@ pub struct Entry {
     pub position: Position,
     /// Number of times that it was stored.
     pub version: i64,
+}
+
+/// A refill that has not ended; see `refill`.
+#[derive(Clone)]
+pub struct Refill {
+    pub id: u64,
+    /// The offset of the event with the beginning. Earlier events confirm nothing if they are repeated.
+    pub offset: i64,
+    /// The quoted name of the list.
+    pub list: String,
+    pub is_listed: bool,
+    /// It replaces a truncation, so the table may still be emptied before the first row.
+    pub may_empty: bool,
+    /// Why it is void.
+    pub failure: Option<String>,
+}
+
+impl Refill {
+    pub fn to_json(&self) -> Json {
+        let Refill { id, offset, list, is_listed, may_empty, failure } = self;
+        json!({"id": id, "offset": offset, "list": list, "listed": is_listed, "may_empty": may_empty, "failure": failure})
+    }
+
+    pub fn from_json(json: &Json) -> Option<Refill> {
+        Some(Refill {
+            id: json["id"].as_u64()?,
+            offset: json["offset"].as_i64()?,
+            list: json["list"].as_str()?.to_owned(),
+            is_listed: json["listed"].as_bool()?,
+            may_empty: json["may_empty"].as_bool()?,
+            failure: json["failure"].as_str().map(str::to_owned),
+        })
+    }
 }
 
 /// The entries of one destination table.

@@ -6,7 +6,7 @@ use super::format::{Format, Target};
 use crate::sink::columns::Column;
 use crate::sink::config::{Class, Config};
 use crate::sink::values::fit::Limit;
-use crate::sink::values::meaning::{Meaning, POSTGRES_TEXT, is_binary, source_type};
+use crate::sink::values::meaning::{Meaning, POSTGRES_TEXT, has_text_source, is_binary, source_type};
 
 /// Maximum number of digits after the seconds.
 const SECOND_DIGITS_MAX: i32 = 6;
@@ -26,7 +26,8 @@ impl Cast {
         if config.class == Class::Debezium
             && is_binary(schema, format.target == Target::Bytes, config.encoding)
         {
-            format.meaning = Meaning::Binary(config.encoding);
+            let is_text = config.encoding.is_none() && schema.is_some_and(has_text_source);
+            format.meaning = if is_text { Meaning::Text } else { Meaning::Binary(config.encoding) };
         }
         let first_cast = schema.and_then(|schema| first_cast(schema, format, column_type));
         // An amount that was `money` has the digits of its currency, which may be three.

@@ -61,6 +61,7 @@ fn push_escaped(out: &mut String, text: &str) {
 pub fn write_value(out: &mut String, value: &Value, format: Format) -> Result<(), Unfit> {
     match (value, format.target, format.meaning) {
         (Value::Array(elements), ..) if format.is_array => return write_array(out, elements, format),
+        (Value::String(text), Target::Bytes, Meaning::Text) => write_hex(out, text.as_bytes()),
         // No encoding has a backslash, so this is PostgreSQL's own text of bytes.
         (Value::String(text), Target::Bytes, _) if text.contains("\\x") => out.push_str(text),
         // Without a schema, bytes arrive as the base64 text that JSON has for them.

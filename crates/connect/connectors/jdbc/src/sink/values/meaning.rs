@@ -37,6 +37,8 @@ pub enum Meaning {
     SparseVector,
     /// A text that contains JSON.
     Json,
+    /// The text of a source's column, for a column of bytes. It is stored in UTF-8.
+    Text,
     /// Bytes, or a text that encodes them. For a column of text, they are the text of a type that
     /// the source does not know.
     Binary(Option<Encoding>),
@@ -132,6 +134,12 @@ fn is_plain_string(name: &str) -> bool {
     // MySQL's names have further words, as in `decimal unsigned`.
     let first_word = name.split(' ').next().unwrap_or_default();
     NAMES.split(' ').any(|known| known == first_word)
+}
+
+/// Whether the source's column has ordinary texts, and no bytes in any encoding.
+pub fn has_text_source(schema: &Schema) -> bool {
+    const NAMES: [&str; 6] = ["char", "varchar", "tinytext", "text", "mediumtext", "longtext"];
+    source_type(schema).is_some_and(|name| name.split(' ').next().is_some_and(|word| NAMES.contains(&word)))
 }
 
 /// Whether the source's column has bytes, also if `binary.handling.mode` has turned them into a text.

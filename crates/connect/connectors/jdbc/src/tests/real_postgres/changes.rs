@@ -263,3 +263,19 @@ async fn a_replaced_task_cannot_repeat_a_refill() {
     assert!(replaced.put(events[1..].to_vec()).await.is_err());
     assert_eq!(database.rows("TABLE s.t ORDER BY 1").await, ["1", "2"]);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_text_with_nul_arrives_after_the_advice_of_its_error() {
+    let mut database = Database::new("nul", "").await;
+    let texts = [(1, r"App\Job"), (2, "a\0\\x62")];
+    let events = texts.map(|(id, text)| {
+        let schema = optional(Type::String).with_parameter("__debezium.source.column.type", "LONGTEXT");
+        mysql_event(id, vec![("id", optional(Type::Int64), id.into()), ("c", schema, text.into())])
+    });
+    let failure = apply(&database, &events).await.unwrap_err();
+    database.rows(&format!("SET search_path = s; {}", failure.message.split('`').nth(1).unwrap())).await;
+    apply(&database, &events[1..]).await.unwrap();
+    let rows = database.rows("SELECT encode(c, 'escape') FROM s.t ORDER BY id").await;
+    assert_eq!(rows, [r"App\\Job", r"a\000\\x62"]);
+}
