@@ -8,6 +8,9 @@ use klamm_remote::{StoreFault, StoreFaultKind, StoreRequest, StoreResponse};
 
 use crate::waiting::gather::{Gather, Wakes};
 
+/// The cause for a request that the host has dropped, as it does when the node stops.
+pub const CANCELLED: &str = "the request was cancelled";
+
 /// Requests that the host has not taken yet.
 #[derive(Default)]
 pub struct StoreQueue {
@@ -61,7 +64,7 @@ impl StoreQueue {
         self.wake.get().into_iter().for_each(|wake| wake());
         async move {
             done.wait().await;
-            let cause = "the request was cancelled".to_owned();
+            let cause = CANCELLED.to_owned();
             response.lock().take().unwrap_or(Err(StoreFault {
                 kind: StoreFaultKind::Unavailable,
                 location,

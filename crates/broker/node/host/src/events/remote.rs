@@ -11,6 +11,7 @@ use klamm_remote::event::EventFault;
 use klamm_remote::{METADATA_TOPIC, RemotePartition, StoreFault, StoreFaultKind};
 
 use super::line::Severity;
+use crate::store::CANCELLED;
 
 /// An event of tiered storage that the host logs.
 #[derive(Clone, Debug)]
@@ -138,13 +139,13 @@ pub enum BackupEvent {
 }
 
 impl RemoteFault {
-    /// Whether it is part of every start and change of a leader, so that only repetitions are worth a line.
+    /// Whether it is part of every start, stop and change of a leader, so that only repetitions are worth a line.
     pub fn is_usual(&self) -> bool {
         match self {
             RemoteFault::Metadata(error) | RemoteFault::Leader(error) => error.is_retriable(),
             RemoteFault::NoMetadataTopic(_) | RemoteFault::NoSegment(_) | RemoteFault::Outdated => true,
-            RemoteFault::Store(_)
-            | RemoteFault::Log(_)
+            RemoteFault::Store(fault) => fault.cause == CANCELLED,
+            RemoteFault::Log(_)
             | RemoteFault::OtherOwner(_)
             | RemoteFault::Twin
             | RemoteFault::BehindBackup(_)
@@ -395,5 +396,27 @@ impl fmt::Display for RemoteFault {
                 f.write_str("this broker's metadata is not current; check its connection to the controller")
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::task::{Context, Poll, Waker};
+
+    use klamm_remote::StoreRequest;
+
+    use super::*;
+    use crate::store::StoreQueue;
+
+    #[test]
+    fn a_request_that_a_stop_has_dropped_is_no_failure_of_the_store() {
+        let queue = StoreQueue::default();
+        let call = std::pin::pin!(queue.call(StoreRequest::List { prefix: String::new() }));
+        drop(queue.take());
+        let Poll::Ready(Err(fault)) = call.poll(&mut Context::from_waker(Waker::noop())) else {
+            panic!("it has failed")
+        };
+        assert!(RemoteFault::from(fault.clone()).is_usual());
+        assert!(!RemoteFault::from(StoreFault { cause: "timed out".to_owned(), ..fault }).is_usual());
     }
 }
