@@ -169,9 +169,13 @@ impl Audit {
         end
     }
 
-    /// The objects of the segments that consumers can read now.
+    /// The objects of the segments that consumers can read now. A segment has expired once the log start has
+    /// passed it, even if the record of its deletion is still on its way.
     pub fn readable_keys(&self) -> impl Iterator<Item = String> {
-        self.segments().filter(|(_, it)| it.is_readable()).flat_map(|(of, segment)| self.keys(of, segment))
+        let is_readable = |(of, segment): &(&RemotePartition, &RemoteSegment)| {
+            segment.is_readable() && segment.end > self.partitions[of.id.partition as usize].log_start
+        };
+        self.segments().filter(is_readable).flat_map(|(of, segment)| self.keys(of, segment))
     }
 
     /// Checks that the records which have left any disk are in segments that have all their objects.
