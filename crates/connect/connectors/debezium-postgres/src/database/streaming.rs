@@ -68,7 +68,7 @@ impl Streaming {
         Ok(Streaming {
             reread: Reread::default(),
             rereads_unavailable: options.settings.flag(&REREADS),
-            // A user who has switched the other queries off may lack the right for them.
+            // A user who has disabled the other queries may not have permission to run them.
             rereads_on_key_change: options.settings.flag(&REREAD_ON_KEY_CHANGE)
                 && (options.settings.flag(&REREADS) || options.settings.is_set(&REREAD_ON_KEY_CHANGE)),
             watcher,
