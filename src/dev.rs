@@ -69,7 +69,7 @@ pub fn run(arguments: &DevArguments) -> Result<(), CommandFault> {
         };
         return run_in(arguments, &dir, Lifetime::of(arguments, None)?.as_ref());
     }
-    let dir = temporary::create(if arguments.secure { 0o700 } else { 0o777 })?;
+    let dir = temporary::create(if arguments.secure { 0o700 } else { 0o770 })?;
     let lifetime = Lifetime::of(arguments, Some(&dir)).inspect_err(|_| drop(std::fs::remove_dir(&dir)))?;
     // The store is next to the data, and is deleted too.
     let data = if arguments.tiered { dir.join("data") } else { dir.clone() };

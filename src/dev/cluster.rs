@@ -110,7 +110,7 @@ fn warn_of_ignored(arguments: &DevArguments, settings: &Settings) {
 fn lock(arguments: &DevArguments, dir: &Path) -> Result<Box<dyn DiskLock>, CommandFault> {
     let try_lock = |name: &str| {
         let path = dir.join(name);
-        fs::create_dir_all(dir).and_then(|()| RealDisk.lock(&path)).map_err(at(&path))
+        RealDisk.create_private_dir(dir).and_then(|()| RealDisk.lock(&path)).map_err(at(&path))
     };
     let mut lock = try_lock(dev::LOCK_FILE)?;
     if arguments.nodes == 1 && lock.is_some() {

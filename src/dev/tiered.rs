@@ -10,6 +10,7 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use klamm_assembly::{Disk, RealDisk};
 use klamm_assembly::{Properties, Settings};
 
 use super::files::at;
@@ -41,7 +42,7 @@ impl Tiered {
                 false => Ok(None),
             };
         }
-        let dir = fs::create_dir_all(dir).and_then(|()| fs::canonicalize(dir)).map_err(at(dir))?;
+        let dir = RealDisk.create_private_dir(dir).and_then(|()| fs::canonicalize(dir)).map_err(at(dir))?;
         let store = (!has_own_store).then(|| store_of(&dir, arguments.nodes));
         if let Some(store) = &store {
             create_store(store, arguments.secure).map_err(at(store))?;
@@ -95,7 +96,7 @@ fn store_of(dir: &Path, nodes: u16) -> PathBuf {
 
 /// With `--secure`, only the owner may read the records, as in the data directory.
 fn create_store(store: &Path, is_secure: bool) -> io::Result<()> {
-    DirBuilder::new().recursive(true).mode(if is_secure { 0o700 } else { 0o777 }).create(store)
+    DirBuilder::new().recursive(true).mode(if is_secure { 0o700 } else { 0o770 }).create(store)
 }
 
 #[cfg(test)]

@@ -9,11 +9,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use klamm_access::{AccessOptions, Refusal, Service, SettingNames};
+use klamm_audit::Audit;
 use klamm_client_core::Security;
 use klamm_config::Properties;
 use klamm_connect_api::LocalFuture;
 use klamm_connect_runtime::WorkerConfig;
-use klamm_connect_worker::{Access, Rights};
+use klamm_connect_worker::{Access, Caller, Rights};
 use klamm_http::{Request, Response, Status};
 use klamm_security::acl::{CLUSTER_NAME, Operation, ResourceType};
 use klamm_transport::tls::PrincipalRules;
@@ -38,6 +39,7 @@ const ACL_TIMEOUT: Duration = Duration::from_secs(10);
 const SERVICE: Service = Service {
     title: "Connect worker",
     noun: "worker",
+    audited_as: klamm_audit::Service::Connect,
     refuse: |refusal, text| match refusal {
         Refusal::Unauthorized => refusal_with(Status::Unauthorized, text),
         Refusal::Unavailable => refusal_with(Status::ServiceUnavailable, text),
@@ -48,9 +50,10 @@ const SERVICE: Service = Service {
 ///
 /// # Errors
 /// One line: the settings are invalid.
-pub fn start(config: &WorkerConfig) -> Result<Option<Rc<dyn Access>>, String> {
+pub fn start(config: &WorkerConfig, audit: &Audit) -> Result<Option<Rc<dyn Access>>, String> {
     let cluster = config.cluster("klamm-connect-access").map_err(|failure| failure.message)?;
     let Some(options) = options(config.properties(), cluster.security())? else { return Ok(None) };
+    let options = AccessOptions { audit: audit.clone(), ..options };
     let guard = Rc::new(Guard(klamm_access::Access::new(SERVICE, options, cluster)));
     let follower = guard.clone();
     tokio::task::spawn_local(async move { follower.0.follow().await });
@@ -86,6 +89,7 @@ fn options(properties: &Properties, security: &Security) -> Result<Option<Access
     let rules = PrincipalRules::parse(properties.get(MAPPING_RULES).map_or("DEFAULT", |text| text.trim()));
     let rules = rules.map_err(|fault| format!("{MAPPING_RULES}: {fault}"))?;
     Ok(Some(AccessOptions {
+        audit: Audit::default(),
         allows_anonymous: mechanisms.is_empty(),
         needs_certificates: false,
         applies_acls,
@@ -99,24 +103,25 @@ fn options(properties: &Properties, security: &Security) -> Result<Option<Access
 struct Guard(klamm_access::Access);
 
 impl Access for Guard {
-    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<Rights, Response>> {
+    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<Caller, Response>> {
         Box::pin(async {
             let caller = self.0.rights(request, ACL_TIMEOUT).await?;
-            let allows = |operation| caller.allows(operation, (ResourceType::Cluster, CLUSTER_NAME));
-            if allows(Operation::Alter) {
-                return Ok(Rights::Full);
-            }
-            if allows(Operation::Describe) {
-                return Ok(Rights::ReadOnly);
-            }
-            let text = format!(
-                "User:{} needs the right Describe to the cluster, and Alter for changes",
-                caller.user
-            );
-            info!("denied a request from {}: {text}", caller.address);
-            Err(refusal_with(Status::Forbidden, &text))
+            Ok(Caller { rights: rights_of(&caller), user: caller.user })
         })
     }
+}
+
+fn rights_of(caller: &klamm_access::Rights) -> Result<Rights, Response> {
+    let allows = |operation| caller.allows(operation, (ResourceType::Cluster, CLUSTER_NAME));
+    if allows(Operation::Alter) {
+        return Ok(Rights::Full);
+    }
+    if allows(Operation::Describe) {
+        return Ok(Rights::ReadOnly);
+    }
+    let text = format!("User:{} needs the right Describe to the cluster, and Alter for changes", caller.user);
+    info!("denied a request from {}: {text}", caller.address);
+    Err(refusal_with(Status::Forbidden, &text))
 }
 
 fn refusal_with(status: Status, text: &str) -> Response {

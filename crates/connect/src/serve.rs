@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::rc::Rc;
 
+use klamm_audit::{Audit, LOG_SETTING, TopicPatterns};
 use klamm_config::Properties;
 use klamm_connect_api::Plugins;
 use klamm_connect_mirror::dedicated::{Flow, flows};
 use klamm_connect_runtime::{self as runtime, WorkerConfig};
 use klamm_connect_worker::{LocalApi, Mode, NewConnector, Options};
 use klamm_http::Stop;
+use klamm_process::audit::AuditWriter;
 use klamm_process::signals::StopSignals;
 use klamm_process::{heap, java_options, logging, open_files};
 use tokio::sync::watch;
@@ -111,6 +113,9 @@ fn serve(workers: Vec<Planned>, monitor: Option<Monitor>, plugins: &Plugins) -> 
     java_options::apply(workers.iter().flat_map(|worker| worker.properties.values()), None)?;
     // Each connector and each task has a runtime and connections of its own.
     open_files::raise_limit();
+    let audit_log = workers.iter().find_map(|worker| worker.properties.get(LOG_SETTING));
+    let audit_writer =
+        AuditWriter::start(audit_log.map_or("", String::as_str), TopicPatterns::default(), "connect")?;
     block_on(async {
         let signals = StopSignals::catch().map_err(system_error)?;
         tokio::task::spawn_local(heap::trim_after_work());
@@ -120,13 +125,13 @@ fn serve(workers: Vec<Planned>, monitor: Option<Monitor>, plugins: &Plugins) -> 
         }
         let mut all_options = Vec::new();
         for worker in workers {
-            all_options.push(options(worker, plugins, &loggers)?);
+            all_options.push(options(worker, plugins, &loggers, &audit_writer.audit)?);
         }
         run_all(all_options, signals, &monitoring).await
     })
 }
 
-fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Options, String> {
+fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers, audit: &Audit) -> Result<Options, String> {
     let Planned { mode, properties, file_folders } = worker;
     let kind = if matches!(mode, Mode::Standalone(_)) {
         runtime::Mode::Standalone
@@ -134,7 +139,7 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
         runtime::Mode::Distributed
     };
     let config = WorkerConfig::new(&properties, kind, Vec::new()).map_err(|failure| failure.message)?;
-    let access = access::start(&config).map_err(|line| config.hide(&line))?;
+    let access = access::start(&config, audit).map_err(|line| config.hide(&line))?;
     let plugins = plugins.clone();
     let log_levels = Rc::new(loggers.clone());
     let on_ready = Box::new(|url: Option<String>| {
@@ -144,7 +149,16 @@ fn options(worker: Planned, plugins: &Plugins, loggers: &Loggers) -> Result<Opti
         // Scripts wait for this line of Java's worker.
         info!("Kafka Connect started");
     });
-    Ok(Options { mode, properties, plugins, file_folders, log_levels, access, on_ready })
+    Ok(Options {
+        mode,
+        properties,
+        plugins,
+        file_folders,
+        log_levels,
+        access,
+        audit: audit.clone(),
+        on_ready,
+    })
 }
 
 /// Stops all workers when a signal comes, or one of them cannot go on. The listener that monitors them stops last.

@@ -26,6 +26,7 @@ mod broker;
 mod lifecycle;
 mod node;
 
+pub use klamm_audit::Audit;
 pub use klamm_metadata::recovery::NewQuorum;
 pub use klamm_metadata::{PROBE_TIMEOUT_MS, Probe, ProbeOutcome};
 pub use klamm_node_admin::telemetry::state::{

@@ -31,7 +31,7 @@ use klamm_connect_api::{LocalFuture, Properties};
 
 pub use fault::WorkerFault;
 pub use options::{
-    Access, LocalApi, LogLevels, LoggerLevel, Mode, NewConnector, Options, Rights, StoredConnector,
+    Access, Caller, LocalApi, LogLevels, LoggerLevel, Mode, NewConnector, Options, Rights, StoredConnector,
     TargetState,
 };
 pub use settings::TABLE as SETTINGS;

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::path::PathBuf;
 use std::rc::Rc;
 
+use klamm_audit::Audit;
 use klamm_connect_api::{LocalFuture, Plugins, Properties};
 pub use klamm_connect_runtime::Target as TargetState;
 use klamm_http::{Request, Response};
@@ -20,6 +21,7 @@ pub struct Options {
     pub log_levels: Rc<dyn LogLevels>,
     /// Without it, every client has all rights.
     pub access: Option<Rc<dyn Access>>,
+    pub audit: Audit,
     /// Called once, when the listeners are bound and the worker is ready. The URL has no `/` at its end; it
     /// is `None` for a worker without a listener.
     pub on_ready: Box<dyn FnOnce(Option<String>)>,
@@ -90,10 +92,17 @@ pub enum Rights {
     ReadOnly,
 }
 
+/// A client that has logged in.
+pub struct Caller {
+    pub user: String,
+    /// The error is the response to a user without any right.
+    pub rights: Result<Rights, Response>,
+}
+
 /// Decides who may use the REST API. It is not asked about `/health`, nor about the requests between workers,
 /// which are signed.
 pub trait Access {
     /// # Errors
     /// The response that refuses the request.
-    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<Rights, Response>>;
+    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<Caller, Response>>;
 }

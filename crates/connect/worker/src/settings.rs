@@ -69,6 +69,7 @@ pub const TABLE: &[Setting] = &[
     SIGNATURE_ALGORITHM,
     VERIFIED_ALGORITHMS,
     Setting::prefix("klamm.connect.access."),
+    Setting::string(klamm_audit::LOG_SETTING).doc("File of the audit log, or stdout."),
     Setting::string("connect.protocol").default("sessioned").supports(&["sessioned"]),
     Setting::new("rest.extension.classes", Kind::List).rule(Rule::Custom(refuse_extensions)),
     Setting::int("worker.unsync.backoff.ms")

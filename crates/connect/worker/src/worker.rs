@@ -68,7 +68,7 @@ struct Opened {
 }
 
 pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result<(), WorkerFault> {
-    let Options { mode, properties, plugins, file_folders, log_levels, access, on_ready } = options;
+    let Options { mode, properties, plugins, file_folders, log_levels, access, audit, on_ready } = options;
     let Startup { runtime_mode, initial, dedicated, local_api } = Startup::new(mode);
     let config = Arc::new(WorkerConfig::new(&properties, runtime_mode, file_folders).map_err(invalid)?);
     let without_secrets = |message: String| WorkerFault::Settings(config.hide(&message));
@@ -81,7 +81,7 @@ pub async fn run(options: Options, mut stop: LocalFuture<'static, ()>) -> Result
     }
 
     let brokers = Brokers::new(&config).map_err(invalid)?;
-    let api = Rc::new(Api::new(&settings, access, brokers.clone()).map_err(without_secrets)?);
+    let api = Rc::new(Api::new(&settings, access, audit, brokers.clone()).map_err(without_secrets)?);
     let listeners = match &local_api {
         Some(local_api) => {
             api.offer(local_api);
@@ -142,7 +142,7 @@ pub async fn read_connectors(properties: Properties) -> Result<Vec<StoredConnect
     let without_secrets = |message: String| WorkerFault::Settings(config.hide(&message));
     let settings = settings::read(config.properties()).map_err(without_secrets)?;
     // The API is not served. It is built only to find the settings that would stop a worker's start.
-    Api::new(&settings, None, brokers.clone()).map_err(without_secrets)?;
+    Api::new(&settings, None, Default::default(), brokers.clone()).map_err(without_secrets)?;
 
     let unreadable = |failure: Failure| WorkerFault::Cluster(failure.message);
     brokers.reach_config_topic().await.map_err(unreadable)?;

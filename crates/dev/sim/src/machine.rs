@@ -192,6 +192,7 @@ impl Machine {
         assert!(self.process.is_none(), "node {} is already running", self.id);
         let now = self.read_clocks(now);
         let node = Node::open(NodeOptions {
+            audit: Default::default(),
             disk: Arc::new(self.disk.clone()),
             settings: self.settings.clone(),
             rng: Box::new(rng),

@@ -17,7 +17,7 @@ pub enum ServerFault {
         name: String,
         fault: BindFault,
     },
-    /// A setting of TLS or SASL cannot be honoured. The text names the setting, the cause and the remedy.
+    /// A setting of TLS, SASL or the audit log cannot be honoured. The text names the setting, the cause and the remedy.
     Security(String),
     /// The settings or credentials of tiered storage cannot be used.
     Store(SetupFault),

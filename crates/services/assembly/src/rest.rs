@@ -79,6 +79,7 @@ impl BoundRest {
         let options = Options {
             settings: RestSettings { connections_max: connections_max(settings), ..settings.rest.clone() },
             tls: security.tls_of(RestSettings::LISTENER_NAME).map(|tls| tls.acceptor()),
+            audit: Services(node).audit().clone(),
             cluster_id: Services(node).cluster_id().to_owned(),
             broker: Address::new(&*endpoint.host, endpoint.port),
             broker_tls: security.connector_of(&endpoint.name),

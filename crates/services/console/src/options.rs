@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use klamm_audit::Audit;
 use klamm_base::rng::Rng;
 use klamm_client_core::Address;
 use klamm_security::sasl::{Identity, Login, Mechanism};
@@ -23,6 +24,7 @@ pub struct Options {
     pub node_id: i32,
     pub node: Arc<dyn LocalNode>,
     pub cluster_id: String,
+    pub audit: Audit,
     pub cluster: ClusterAccess,
     pub registry: Option<RegistryAccess>,
     pub workers: Option<Workers>,

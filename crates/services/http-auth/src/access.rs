@@ -3,8 +3,9 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use klamm_audit::{Audit, Client, Event};
 use klamm_client_core::Cluster;
-use klamm_http::{Request, Response};
+use klamm_http::{Request, Response, Status};
 use klamm_security::sasl::{Credentials, Mechanism};
 use tracing::warn;
 
@@ -16,6 +17,8 @@ use crate::rights::{Rights, Source};
 
 /// Time for which valid credentials are not checked again.
 const VALID_TIME: Duration = Duration::from_secs(30);
+
+const ANONYMOUS: &str = "ANONYMOUS";
 
 /// Why a request is refused before its rights are known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +36,8 @@ pub struct Service {
     pub title: &'static str,
     /// Its name in sentences, after "the".
     pub noun: &'static str,
+    /// Its name in the audit log.
+    pub audited_as: klamm_audit::Service,
     /// Makes its response for a refusal with this text.
     pub refuse: fn(Refusal, &str) -> Response,
 }
@@ -56,6 +61,15 @@ impl Access {
         let AccessOptions { allows_anonymous, needs_certificates, mechanisms, applies_acls, .. } =
             &self.options;
         !allows_anonymous || *needs_certificates || !mechanisms.is_empty() || *applies_acls
+    }
+
+    pub fn audit(&self) -> &Audit {
+        &self.options.audit
+    }
+
+    /// The sender of a request, for the audit log.
+    pub fn client(&self, user: &str, request: &Request) -> Client {
+        Client::new(self.service.audited_as, user, request.peer.address.ip())
     }
 
     /// Keeps the copy of the ACLs up to date, if there is one.
@@ -89,36 +103,56 @@ impl Access {
     /// Credentials come before the certificate, which may be that of a node that forwards the request.
     async fn user(&self, request: &Request) -> Result<String, Response> {
         let field = request.head.field("authorization");
-        let refused = |cause: &str| {
+        let refused = |user: &str, scheme: &str, cause: &str| {
             let address = request.peer.address.ip();
             let title = self.service.title;
             warn!("Failed authentication with {address} at the {title} ({cause})");
+            self.audit().failed_login(&self.client(user, request), scheme, cause);
             self.unauthorized("Invalid credentials")
         };
+        let accepted = |user: String, scheme: &str| {
+            if self.audit().is_on() {
+                self.audit().login(&self.client(&user, request), scheme);
+            }
+            user
+        };
         if !field.is_empty() && !self.options.mechanisms.is_empty() {
-            let credentials = Credentials::parse(&field).ok_or_else(|| refused("malformed Authorization"))?;
+            let credentials =
+                Credentials::parse(&field).ok_or_else(|| refused("", "", "malformed Authorization"))?;
             let check = Box::pin(identify(&credentials, &self.options, &self.cluster));
-            return self.logins.user(&credentials, request.peer.address.ip(), check).await.map_err(|fault| {
-                match fault {
-                    LoginFault::Refused(cause) => refused(&cause),
-                    LoginFault::Unavailable(cause) => {
-                        warn!("cannot check the credentials of a client: {cause}");
-                        (self.service.refuse)(
-                            Refusal::Unavailable,
-                            "The cluster cannot check the credentials now",
-                        )
-                    }
+            return match self.logins.user(&credentials, request.peer.address.ip(), check).await {
+                Ok(user) => Ok(accepted(user, credentials.scheme())),
+                Err(LoginFault::Refused(cause)) => {
+                    Err(refused(credentials.user(), credentials.scheme(), &cause))
                 }
-            });
+                Err(LoginFault::Unavailable(cause)) => {
+                    warn!("cannot check the credentials of a client: {cause}");
+                    Err((self.service.refuse)(
+                        Refusal::Unavailable,
+                        "The cluster cannot check the credentials now",
+                    ))
+                }
+            };
         }
         match &request.peer.certificate_name {
-            Some(name) => (self.options.user_of_certificate)(name)
-                .ok_or_else(|| refused("no rule of ssl.principal.mapping.rules applies to its certificate")),
-            None if self.options.allows_anonymous => Ok("ANONYMOUS".to_owned()),
-            None => Err(self.unauthorized(&format!(
-                "The {} needs the credentials of a user of the cluster",
-                self.service.noun
-            ))),
+            Some(name) => match (self.options.user_of_certificate)(name) {
+                Some(user) => Ok(accepted(user, "TLS")),
+                None => Err(refused(
+                    name,
+                    "TLS",
+                    "no rule of ssl.principal.mapping.rules applies to its certificate",
+                )),
+            },
+            None if self.options.allows_anonymous => Ok(ANONYMOUS.to_owned()),
+            None => {
+                // This is no failed login: many clients send their credentials only after this response.
+                let client = self.client(ANONYMOUS, request);
+                let event =
+                    Event::of_http(client, request.head.method.name(), &request.head.path, Vec::new());
+                self.audit().denial(event, Status::Unauthorized.code());
+                let noun = self.service.noun;
+                Err(self.unauthorized(&format!("The {noun} needs the credentials of a user of the cluster")))
+            }
         }
     }
 

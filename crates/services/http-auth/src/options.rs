@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use klamm_audit::Audit;
 use klamm_security::acl::{Operation, Policy, ResourceType};
 use klamm_security::sasl::{Identity, Login, Mechanism};
 
@@ -17,6 +18,8 @@ pub struct AccessOptions {
     pub applies_acls: bool,
     pub user_of_certificate: UserOfCertificate,
     pub authority: Authority,
+    /// Gets the logins. The service adds its changes and denials.
+    pub audit: Audit,
 }
 
 /// Maps the distinguished name in a certificate to the name of its user; `None` refuses the client.

@@ -19,6 +19,7 @@ use crate::api::{self, Fault};
 pub const SERVICE: Service = Service {
     title: "Schema Registry",
     noun: "registry",
+    audited_as: klamm_audit::Service::Registry,
     refuse: |refusal, text| match refusal {
         Refusal::Unauthorized => Fault::unauthorized(text).response(),
         Refusal::Unavailable => Fault::store(text).response(),

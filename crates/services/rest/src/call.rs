@@ -1,5 +1,6 @@
 //! What a route gets, and helpers for its response.
 
+use std::cell::Cell;
 use std::rc::Rc;
 
 use klamm_http::{Request, Response, Status};
@@ -22,6 +23,8 @@ pub struct Call<'a> {
     pub values: usize,
     /// The decoded parameters of the path, by their names.
     pub parameters: Vec<(&'static str, String)>,
+    /// Set if a record was denied. The status of the response does not always show that.
+    pub is_denied: Cell<bool>,
 }
 
 impl<'a> Call<'a> {

@@ -9,6 +9,7 @@
 //! - `producing`: writes records, for both of the following
 //! - `proxy`: the routes of Confluent's REST Proxy; `queues`: those of queues
 
+mod audit;
 mod call;
 mod callers;
 mod context;

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use klamm_access::Broker;
+use klamm_audit::Audit;
 use klamm_client_core::Address;
 use klamm_config::Properties;
 use klamm_security::sasl::Mechanism;
@@ -17,6 +18,7 @@ pub struct Options {
     /// The certificate of the listeners with `https`.
     pub tls: Option<TlsAcceptor>,
     pub cluster_id: String,
+    pub audit: Audit,
     /// The broker's listener to which the service connects.
     pub broker: Address,
     pub broker_tls: Option<TlsConnector>,

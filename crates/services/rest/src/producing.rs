@@ -35,6 +35,7 @@ pub async fn produce(call: &Call<'_>, topic: &str, drafts: &[Draft]) -> Result<V
     // A producer that was refused its id would stay unusable after the user has got the right.
     if results.iter().any(|result| result.as_ref().is_err_and(|fault| fault.kind == Kind::Forbidden)) {
         call.caller.forget_producer();
+        call.is_denied.set(true);
     }
     Ok(results)
 }

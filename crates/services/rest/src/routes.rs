@@ -6,6 +6,7 @@ use klamm_base::percent;
 use klamm_http::Method::{Get, Post, Put};
 use klamm_http::{Head, Method, Response};
 
+use crate::audit::Audited::{self, Change, Denials, Reads, Writes};
 use crate::call::Call;
 use crate::fault::{Fault, Kind, Result};
 use crate::json::excerpt;
@@ -21,37 +22,37 @@ const V3_RECORDS: &str = "/v3/clusters/{cluster}/topics/{topic}/records";
 const NO_CONSUMERS: &str = "Klamm has no consumer instances, because they belong to one node; create a queue with PUT \
                             /queues/TOPIC/GROUP, and read it with POST /queues/TOPIC/GROUP/receive";
 
-const ROUTES: [(Method, &str, Handler); 22] = [
-    (Post, "/queues/{topic}/{group}/receive", |call| Box::pin(receive::receive(call))),
-    (Post, "/queues/{topic}/{group}/acknowledge", |call| Box::pin(settle::acknowledge(call))),
-    (Post, "/queues/{topic}/{group}/send", |call| Box::pin(send::send(call))),
-    (Post, "/queues/{topic}/{group}/release", |call| Box::pin(settle::release(call))),
-    (Post, "/queues/{topic}/{group}/reject", |call| Box::pin(settle::reject(call))),
-    (Post, "/queues/{topic}/{group}/extend", |call| Box::pin(settle::extend(call))),
-    (Post, "/queues/{topic}/{group}/pause", |call| Box::pin(pause::set(call, true))),
-    (Post, "/queues/{topic}/{group}/resume", |call| Box::pin(pause::set(call, false))),
-    (Get, "/queues/{topic}/{group}", |call| Box::pin(status::status(call))),
-    (Put, "/queues/{topic}/{group}", |call| Box::pin(create::create(call))),
-    (Post, "/topics/{topic}", |call| Box::pin(v2::produce(call))),
-    (Post, "/topics/{topic}/partitions/{partition}", |call| Box::pin(v2::produce(call))),
-    (Post, V3_RECORDS, |call| Box::pin(v3::produce(call))),
-    (Get, "/topics", |call| Box::pin(metadata::topics(call))),
-    (Get, "/topics/{topic}", |call| Box::pin(metadata::topic(call))),
-    (Get, "/topics/{topic}/partitions", |call| Box::pin(metadata::partitions(call))),
-    (Get, "/topics/{topic}/partitions/{partition}", |call| Box::pin(metadata::partition(call))),
-    (Get, "/brokers", |call| Box::pin(metadata::brokers(call))),
-    (Get, "/v3/clusters", |call| Box::pin(metadata::clusters(call))),
-    (Get, "/v3/clusters/{cluster}", |call| Box::pin(metadata::cluster(call))),
-    (Get, "/v3/clusters/{cluster}/topics", |call| Box::pin(metadata::cluster_topics(call))),
-    (Get, "/v3/clusters/{cluster}/topics/{topic}", |call| Box::pin(metadata::cluster_topic(call))),
+const ROUTES: [(Method, &str, Audited, Handler); 22] = [
+    (Post, "/queues/{topic}/{group}/receive", Reads, |call| Box::pin(receive::receive(call))),
+    (Post, "/queues/{topic}/{group}/acknowledge", Reads, |call| Box::pin(settle::acknowledge(call))),
+    (Post, "/queues/{topic}/{group}/send", Writes, |call| Box::pin(send::send(call))),
+    (Post, "/queues/{topic}/{group}/release", Reads, |call| Box::pin(settle::release(call))),
+    (Post, "/queues/{topic}/{group}/reject", Reads, |call| Box::pin(settle::reject(call))),
+    (Post, "/queues/{topic}/{group}/extend", Reads, |call| Box::pin(settle::extend(call))),
+    (Post, "/queues/{topic}/{group}/pause", Change, |call| Box::pin(pause::set(call, true))),
+    (Post, "/queues/{topic}/{group}/resume", Change, |call| Box::pin(pause::set(call, false))),
+    (Get, "/queues/{topic}/{group}", Denials, |call| Box::pin(status::status(call))),
+    (Put, "/queues/{topic}/{group}", Change, |call| Box::pin(create::create(call))),
+    (Post, "/topics/{topic}", Writes, |call| Box::pin(v2::produce(call))),
+    (Post, "/topics/{topic}/partitions/{partition}", Writes, |call| Box::pin(v2::produce(call))),
+    (Post, V3_RECORDS, Writes, |call| Box::pin(v3::produce(call))),
+    (Get, "/topics", Denials, |call| Box::pin(metadata::topics(call))),
+    (Get, "/topics/{topic}", Denials, |call| Box::pin(metadata::topic(call))),
+    (Get, "/topics/{topic}/partitions", Denials, |call| Box::pin(metadata::partitions(call))),
+    (Get, "/topics/{topic}/partitions/{partition}", Denials, |call| Box::pin(metadata::partition(call))),
+    (Get, "/brokers", Denials, |call| Box::pin(metadata::brokers(call))),
+    (Get, "/v3/clusters", Denials, |call| Box::pin(metadata::clusters(call))),
+    (Get, "/v3/clusters/{cluster}", Denials, |call| Box::pin(metadata::cluster(call))),
+    (Get, "/v3/clusters/{cluster}/topics", Denials, |call| Box::pin(metadata::cluster_topics(call))),
+    (Get, "/v3/clusters/{cluster}/topics/{topic}", Denials, |call| Box::pin(metadata::cluster_topic(call))),
 ];
 
-pub fn find(method: Method, path: &str) -> Result<(Handler, Parameters)> {
+pub fn find(method: Method, path: &str) -> Result<(Audited, Handler, Parameters)> {
     let path = normalized(path);
     let method = if method == Method::Head { Get } else { method };
-    let mut matching = ROUTES.iter().filter(|(_, pattern, _)| matches(pattern, path));
-    if let Some((_, pattern, handler)) = matching.find(|(found, ..)| *found == method) {
-        return Ok((*handler, parameters(pattern, path)?));
+    let mut matching = ROUTES.iter().filter(|(_, pattern, ..)| matches(pattern, path));
+    if let Some((_, pattern, audited, handler)) = matching.find(|(found, ..)| *found == method) {
+        return Ok((*audited, *handler, parameters(pattern, path)?));
     }
     Err(match methods_of(path) {
         _ if path.split('/').nth(1) == Some("consumers") => Fault::new(Kind::NotFound, NO_CONSUMERS),
@@ -71,7 +72,7 @@ pub fn is_stream(head: &Head) -> bool {
 
 /// The methods of a path, as in the header field `Allow`.
 pub fn methods_of(path: &str) -> String {
-    let routes = ROUTES.iter().filter(|(_, pattern, _)| matches(pattern, normalized(path)));
+    let routes = ROUTES.iter().filter(|(_, pattern, ..)| matches(pattern, normalized(path)));
     Vec::from_iter(routes.map(|(method, ..)| method.name())).join(", ")
 }
 
@@ -124,7 +125,7 @@ mod tests {
             let declared = item["parameters"].as_array().map_or(0, Vec::len);
             assert_eq!(declared, path.matches('{').count(), "{path}");
         }
-        let routes = ROUTES.iter().map(|(method, path, _)| (method.name().to_owned(), *path));
+        let routes = ROUTES.iter().map(|(method, path, ..)| (method.name().to_owned(), *path));
         assert_eq!(described, routes.collect());
         assert_eq!(document["info"]["version"], env!("CARGO_PKG_VERSION"));
         for reference in OPENAPI.split("\"#").skip(1) {
@@ -157,7 +158,7 @@ mod tests {
 
     #[test]
     fn parameters_are_decoded() {
-        let (_, parameters) = find(Put, "/queues/a/b%2Fc/").unwrap();
+        let (.., parameters) = find(Put, "/queues/a/b%2Fc/").unwrap();
         assert_eq!(parameters, [("topic", "a".to_owned()), ("group", "b/c".to_owned())]);
         assert!(find(Get, "/kafka/v3/clusters").is_ok());
         assert_eq!(find(Post, "/queues/a/b").unwrap_err().kind, Kind::MethodNotAllowed);

@@ -1,5 +1,6 @@
 //! Answers a request: refuses those of other sites, finds the caller and the route, and gives an error its form.
 
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use crate::context::Context;
 use crate::fault::{Fault, Kind, Result};
 use crate::options::Options;
 use crate::proxy::stream::{self, Writer};
-use crate::{proxy, routes};
+use crate::{audit, proxy, routes};
 
 pub struct Service {
     context: Context,
@@ -101,16 +102,18 @@ impl Service {
     async fn call(&self, request: &Request) -> Result<Response> {
         let head = &request.head;
         check_origin(head)?;
-        let (handler, parameters) = routes::find(head.method, &head.path)?;
+        let (audited, handler, parameters) = routes::find(head.method, &head.path)?;
         if head.path.starts_with("/queues") && !head.query.is_empty() {
             return Err(Fault::invalid(
                 "the routes of queues have no query; put the fields into a body of JSON",
             ));
         }
-        let caller = self.callers.of(request, &self.context).await?;
+        let (caller, user) = self.callers.of(request, &self.context).await?;
         let values = count_json_values(&request.body);
         let _memory = self.context.reserve_values(values).await?;
-        handler(&Call { context: &self.context, caller, request, values, parameters }).await
+        let is_denied = Cell::new(false);
+        let call = Call { context: &self.context, caller, request, values, parameters, is_denied };
+        audit::record(audited, &call, &user, handler(&call)).await
     }
 
     /// Closes the connections that are not used any more.

@@ -9,6 +9,7 @@
 //! | `delete NAME...` | asks first |
 
 mod acl;
+mod audit;
 mod backup;
 mod balance;
 mod cluster;
@@ -63,6 +64,9 @@ pub enum Noun {
     /// Limit what users, client ids and addresses may use
     #[command(subcommand)]
     Quota(quota::Verb),
+    /// Search audit logs: who has touched a topic, and what a user has done
+    #[command(after_help = audit::EXAMPLES)]
+    Audit(audit::Flags),
     /// Manage the subjects of a Schema Registry
     #[command(subcommand)]
     Schema(schema::Verb),
@@ -110,6 +114,7 @@ pub async fn run(noun: Noun, context: &Context) -> Done {
         Noun::Acl(verb) => acl::run(verb, context).await,
         Noun::User(verb) => user::run(verb, context).await,
         Noun::Quota(verb) => quota::run(verb, context).await,
+        Noun::Audit(flags) => audit::run(&flags, context),
         Noun::Schema(verb) => schema::run(verb, context).await,
         Noun::Connector(verb) => connector::run(verb, context).await,
         Noun::Transaction(verb) => transaction::run(verb, context).await,

@@ -486,7 +486,7 @@ impl Outcome {
 fn make_dir(disk: &dyn Disk, path: &Path) -> Result<(), LogFault> {
     let is_missing = |dir: &&Path| matches!(dir_exists(disk, dir), Ok(false));
     let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
-    disk.create_dir(path).map_err(|source| DiskFault::new(DiskOp::CreateDir, path, source))?;
+    disk.create_private_dir(path).map_err(|source| DiskFault::new(DiskOp::CreateDir, path, source))?;
     for parent in missing.iter().filter_map(|dir| dir.parent()) {
         sync_dir(disk, parent)?;
     }

@@ -35,7 +35,8 @@ impl MetadataDir {
     pub fn open(disk: Arc<dyn Disk>, log_dir: &Path) -> Result<MetadataDir, LogFault> {
         let path = log_dir.join(DIR_NAME);
         if !dir_exists(&*disk, &path)? {
-            disk.create_dir(&path).map_err(|source| DiskFault::new(DiskOp::CreateDir, &*path, source))?;
+            disk.create_private_dir(&path)
+                .map_err(|source| DiskFault::new(DiskOp::CreateDir, &*path, source))?;
             disk.sync_dir(log_dir).map_err(|source| DiskFault::new(DiskOp::SyncDir, log_dir, source))?;
         }
         Ok(MetadataDir { disk, path })

@@ -99,7 +99,7 @@ impl LogDir {
     pub fn copy_metadata_aside(&self, unique: Uuid) -> Result<PathBuf, LogFault> {
         let disk = &**self.disk();
         let to = self.kept_metadata_path(unique);
-        disk.create_dir(&to).map_err(|source| DiskFault::new(DiskOp::CreateDir, &*to, source))?;
+        disk.create_private_dir(&to).map_err(|source| DiskFault::new(DiskOp::CreateDir, &*to, source))?;
         for name in self.metadata_files()?.iter().filter(|name| has_records(name)) {
             let bytes = read_file(disk, &self.path().join(DIR_NAME).join(name), SNAPSHOT_MAX_BYTES)?;
             write_file(disk, &to.join(name), &bytes.unwrap_or_default(), true)?;

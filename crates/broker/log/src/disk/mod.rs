@@ -98,6 +98,12 @@ pub trait Disk: Send + Sync {
     /// Creates the directory and missing parents; an existing directory is no error.
     fn create_dir(&self, dir: &Path) -> io::Result<()>;
 
+    /// Like [`Disk::create_dir`], but only the owner and the group can enter a new `dir`. Its parents get the usual
+    /// permissions, because `dir` may be given to another owner afterwards.
+    fn create_private_dir(&self, dir: &Path) -> io::Result<()> {
+        self.create_dir(dir)
+    }
+
     /// Atomic within a file system, replaces a file at `to`. Durable after [`Disk::sync_dir`] of the parents.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 

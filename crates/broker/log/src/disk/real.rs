@@ -3,7 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, IoSlice};
 use std::os::fd::{AsFd, BorrowedFd};
-use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -93,6 +93,12 @@ impl Disk for RealDisk {
 
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
         fs::create_dir_all(dir)
+    }
+
+    fn create_private_dir(&self, dir: &Path) -> io::Result<()> {
+        dir.parent().map_or(Ok(()), fs::create_dir_all)?;
+        // The umask decides whether the group may write; the usual one makes this 750.
+        fs::DirBuilder::new().recursive(true).mode(0o770).create(dir)
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

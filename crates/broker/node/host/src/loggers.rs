@@ -2,11 +2,14 @@
 //! logging registers the loggers and reads their levels.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_base::owned::RwLock;
 
 /// The logger above all others.
 pub const ROOT: &str = "root";
+/// The logger of the decisions about rights.
+pub const AUTHORIZER: &str = "kafka.authorizer.logger";
 
 /// Levels of a logger, from the fewest lines to the most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +48,11 @@ impl LogLevel {
 
 /// Logger names contain dots; a logger without a level has that of its nearest ancestor.
 #[derive(Debug)]
-pub struct Loggers(RwLock<State>);
+pub struct Loggers {
+    state: RwLock<State>,
+    /// Follows from `state`. Each request reads it, so it needs no lock.
+    logs_grants: AtomicBool,
+}
 
 #[derive(Debug)]
 struct State {
@@ -56,21 +63,32 @@ struct State {
 
 impl Default for Loggers {
     fn default() -> Loggers {
-        Loggers(RwLock::new(State { known: BTreeSet::new(), root: LogLevel::Info, own: BTreeMap::new() }))
+        let state = State { known: BTreeSet::new(), root: LogLevel::Info, own: BTreeMap::new() };
+        Loggers { state: RwLock::new(state), logs_grants: AtomicBool::new(false) }
     }
 }
 
 impl Loggers {
     /// Makes loggers known; all have the level `root` until a client sets another.
     pub fn register(&self, names: impl IntoIterator<Item = &'static str>, root: LogLevel) {
-        let mut state = self.0.write();
+        let mut state = self.state.write();
         state.known.extend(names);
         state.root = root;
+        self.changed(&state);
+    }
+
+    /// Whether the authorizer logs the operations that it allows.
+    pub fn logs_grants(&self) -> bool {
+        self.logs_grants.load(Ordering::Relaxed)
+    }
+
+    fn changed(&self, state: &State) {
+        self.logs_grants.store(state.level(AUTHORIZER) >= LogLevel::Debug, Ordering::Relaxed);
     }
 
     /// Every logger with the level that counts for it, sorted by name.
     pub fn levels(&self) -> Vec<(&'static str, LogLevel)> {
-        let state = self.0.read();
+        let state = self.state.read();
         let mut levels: Vec<(&str, LogLevel)> =
             state.known.iter().map(|name| (*name, state.level(name))).collect();
         levels.push((ROOT, state.root));
@@ -80,22 +98,23 @@ impl Loggers {
 
     /// The level that counts for a logger, known or not.
     pub fn level(&self, name: &str) -> LogLevel {
-        self.0.read().level(name)
+        self.state.read().level(name)
     }
 
     pub fn exists(&self, name: &str) -> bool {
-        name == ROOT || self.0.read().known.contains(name)
+        name == ROOT || self.state.read().known.contains(name)
     }
 
     /// Sets or removes the level of a logger. Unknown loggers are ignored.
     pub fn set(&self, name: &str, level: Option<LogLevel>) {
-        let mut state = self.0.write();
+        let mut state = self.state.write();
         match (state.known.get(name).copied(), level) {
             (None, Some(level)) if name == ROOT => state.root = level,
             (Some(name), Some(level)) => drop(state.own.insert(name, level)),
             (Some(name), None) => drop(state.own.remove(name)),
             (None, _) => {}
         }
+        self.changed(&state);
     }
 }
 

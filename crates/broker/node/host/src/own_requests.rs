@@ -68,5 +68,6 @@ pub fn own_context(common: &Common, api_key: ApiKey, api_version: i16) -> Reques
         correlation_id: 0,
         client_id: None,
         now: common.now(),
+        change: Default::default(),
     }
 }

@@ -6,11 +6,14 @@ use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use klamm_audit::{Activity, Client, Event, Resource, Service};
 use klamm_base::owned::{Mutex, RwLock};
 use klamm_base::time::Now;
 use klamm_security::sasl::{AuthenticationFailure, SaslListener};
 
 use super::sasl_state::SaslState;
+use crate::access::audited_change::AuditedChange;
+use crate::access::used_topics::UsedTopics;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::slow_work::ProduceOrder;
 
@@ -75,6 +78,7 @@ pub struct Connection {
     /// The time of the locks that the client has last acquired in a share session; 0 before.
     pub share_lock_ms: AtomicU32,
     pub produce_order: ProduceOrder,
+    pub(crate) used_topics: Mutex<UsedTopics>,
     fetches_many: AtomicBool,
     is_of_follower: AtomicBool,
     /// The latest Fetch of the metadata log that had to wait.
@@ -108,6 +112,7 @@ impl Connection {
             share_number: AtomicU64::new(0),
             share_lock_ms: AtomicU32::new(0),
             produce_order: ProduceOrder::default(),
+            used_topics: Mutex::default(),
             fetches_many: AtomicBool::new(false),
             is_of_follower: AtomicBool::new(false),
             fetch_wait: Mutex::default(),
@@ -147,6 +152,28 @@ impl Connection {
 
     pub fn principal(&self) -> Principal {
         self.principal.read().clone()
+    }
+
+    /// The client, for the audit log.
+    pub fn client(&self) -> Client {
+        let service = match self.role {
+            ListenerRole::Broker => Service::Broker,
+            ListenerRole::Controller => Service::Controller,
+        };
+        let Principal { kind, name } = self.principal();
+        Client {
+            principal: format!("{kind}:{name}"),
+            // An Envelope does not say which listener the client has used.
+            listener: (!self.is_forwarded).then(|| self.listener.to_string()),
+            is_forwarded: self.is_forwarded,
+            ..Client::new(service, "", self.client_address)
+        }
+    }
+
+    /// The client of a failed login, with the name that it has given.
+    pub fn claimant(&self, user: &str) -> Client {
+        let client = self.client();
+        Client { principal: format!("User:{user}"), ..client }
     }
 
     /// True until the client has authenticated itself for the first time.
@@ -256,4 +283,13 @@ pub struct RequestContext {
     pub client_id: Option<String>,
     /// When the server passed the frame to the node.
     pub now: Now,
+    /// Set if the audit log records the request as a change.
+    pub change: OnceLock<Arc<AuditedChange>>,
+}
+
+impl RequestContext {
+    pub fn audit_event(&self, activity: Activity, resources: Vec<Resource>) -> Event {
+        let client = Client { application: self.client_id.clone(), ..self.connection.client() };
+        Event { client, operation: self.api_key.name().to_owned(), activity, resources }
+    }
 }

@@ -2,6 +2,7 @@
 //! The request does not wait for them: clients repeat it until the image contains the topics.
 
 use klamm_base::{ErrorCode, Mono};
+use klamm_node_host::api::Describe;
 use klamm_node_host::api::mutations::Mutations;
 use klamm_node_host::events::RequestEvent;
 use klamm_node_host::internal_topics::creatable;
@@ -78,7 +79,11 @@ pub fn request(
     let names = topics.iter().map(|topic| topic.name.clone()).collect();
     let timeout_ms = REQUEST_TIMEOUT_MS as i32;
     let request = CreateTopicsRequest { topics, timeout_ms, ..CreateTopicsRequest::default() };
-    let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded, remember_until });
+    // The controller of this node gets the request without its client, so it cannot record it.
+    let is_audited = creator == Creator::Client && !is_forwarded && metadata.common.host.audit.is_on();
+    let change = is_audited.then(|| create_topics::AUDIT.begin(&request, &metadata.common, context));
+    let change = change.flatten().map(Box::new);
+    let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded, remember_until, change });
     let Some(controller) = forwarded_to else {
         let channel = Channel::Forwarding;
         let now = context.now;
@@ -104,6 +109,9 @@ pub fn deliver(metadata: &MetadataManager, requested: &RequestedTopics, response
             .and_then(|envelope| forward::decode::<CreateTopicsRequest>(envelope.response_data?, version())),
         false => events.read::<CreateTopicsRequest>(response, |_| 0).ok(),
     };
+    if let Some((change, response)) = requested.change.as_ref().zip(response.as_ref()) {
+        change.finish(Some(response));
+    }
     response.into_iter().for_each(|response| note_refused(metadata, requested, response));
 }
 

@@ -63,7 +63,11 @@ pub async fn message<Q: Request>(
     }
     let version = context.api_version;
     let frame = encode(context, version, request).ok()?;
-    decode::<Q>(send_envelope(metadata, context, frame).await?, version)
+    let response = decode::<Q>(send_envelope(metadata, context, frame).await?, version)?;
+    if let Some(change) = context.change.get() {
+        change.leave_to_controller(&response);
+    }
+    Some(response)
 }
 
 /// Encodes a request as a frame with the client's id and correlation id.

@@ -11,7 +11,7 @@ use klamm_node_host::outcome::RequestOutcome;
 use klamm_node_host::request::RequestContext;
 use klamm_node_quorum::forward;
 
-use super::table::AnyApi;
+use super::table::{AnyApi, Audited, Served};
 use crate::broker::Broker;
 
 /// What follows the header.
@@ -25,7 +25,7 @@ pub struct Body {
 
 pub async fn answer(
     broker: &Arc<Broker>,
-    api: &'static AnyApi,
+    api: &'static Served,
     context: &RequestContext,
     body: Body,
 ) -> RequestOutcome {
@@ -38,7 +38,11 @@ pub async fn answer(
         {
             return throttle_forwarded(outcome, api, context, usage);
         }
-        let call = Call::new(&broker.common, context, api.authorization, body.reader, usage);
+        let description = match api.audited {
+            Audited::Change(description) if broker.common.host.audit.is_on() => Some(description),
+            _ => None,
+        };
+        let call = Call::new(&broker.common, context, api.authorization, description, body.reader, usage);
         let outcome = api.handler.begin(broker, call).await;
         outcome.unwrap_or_else(|why| RequestOutcome::Close(why.close_reason(api.key, context.api_version)))
     });

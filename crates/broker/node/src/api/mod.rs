@@ -2,10 +2,12 @@
 //!
 //! * [`pipeline`] – authentication and the header; `dispatch` – quotas, forwarding and the call of the handler
 //! * `table` – all APIs; `extensions` – the requests to which a private field gives another meaning
+//! * `changes` – what the audit log records of the APIs that change something
 //! * `cost` – which thread answers a request
 //! * [`connection`] – the start of a connection: ApiVersions, SaslHandshake, SaslAuthenticate
 //! * `envelope` – a request that a broker has forwarded, which passes the pipeline again
 
+mod changes;
 pub mod connection;
 mod cost;
 mod dispatch;
@@ -18,4 +20,4 @@ pub(crate) use cost::classify;
 pub use cost::{RequestClass, is_streamed};
 pub use klamm_node_admin::telemetry;
 pub use klamm_node_host::api::Authorization;
-pub use table::{AnyApi, TABLE, find};
+pub use table::{AnyApi, Audited, Served, TABLE, find};

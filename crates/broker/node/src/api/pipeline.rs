@@ -1,6 +1,6 @@
 //! The path of every request: authentication, header, row of the API, forwarding, body, rights, handler, response.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use klamm_base::Now;
@@ -13,7 +13,7 @@ use klamm_node_host::request::{Connection, RequestContext};
 use klamm_wire::{ApiKey, RequestHeader};
 
 use super::dispatch::{self, Body};
-use super::table::AnyApi;
+use super::table::Served;
 use crate::api::{connection, find};
 use crate::broker::Broker;
 
@@ -91,7 +91,7 @@ fn open(
     frame: Bytes,
     memory_max: usize,
     now: Now,
-) -> Result<(&'static AnyApi, RequestContext, Reader), Refused> {
+) -> Result<(&'static Served, RequestContext, Reader), Refused> {
     let Some(&[a, b, c, d]) = frame.first_chunk::<KEY_AND_VERSION>() else {
         return Err(Refused::Close(CloseReason::CutOff { len: frame.len() }));
     };
@@ -117,8 +117,9 @@ fn open(
     let RequestHeader { correlation_id, client_id, .. } = header;
     // No response contains the client id, so the memory limits do not count it.
     reader.set_text_around(0);
+    let change = OnceLock::new();
     let context =
-        RequestContext { connection, api_key: api.key, api_version, correlation_id, client_id, now };
+        RequestContext { connection, api_key: api.key, api_version, correlation_id, client_id, now, change };
     Ok((api, context, reader))
 }
 

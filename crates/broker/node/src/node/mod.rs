@@ -57,6 +57,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use klamm_audit::Audit;
 use klamm_base::Now;
 use klamm_base::owned::Mutex;
 use klamm_base::rng::Rng;
@@ -98,6 +99,7 @@ pub struct NodeOptions {
     pub workers: Box<dyn Workers>,
     /// For LogAppendTime.
     pub clock: Box<dyn WallClock>,
+    pub audit: Audit,
     pub now: Now,
 }
 

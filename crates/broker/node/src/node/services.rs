@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Waker;
 
+use klamm_audit::Audit;
 use klamm_base::Now;
 use klamm_metadata::MetadataImage;
 use klamm_metadata::image::ConfigResourceType;
@@ -63,6 +64,10 @@ impl<'a> Services<'a> {
     /// The successes and failures of the node's background functions.
     pub fn health(self) -> &'a Arc<Health> {
         &self.0.broker.common.host.health
+    }
+
+    pub fn audit(self) -> &'a Audit {
+        &self.0.broker.common.host.audit
     }
 
     /// Where the host notes why other nodes do not respond.

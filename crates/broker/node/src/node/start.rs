@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use klamm_audit::Audit;
 use klamm_base::owned::Mutex;
 use klamm_base::rng::random_uuid;
 use klamm_base::{Now, Uuid};
@@ -21,7 +22,6 @@ use klamm_node_host::events::{EventLog, MetadataEvent, StorageEvent};
 use klamm_node_host::fault::{NodeFault, RegistrationFault, StartFault};
 use klamm_node_host::health::Health;
 use klamm_node_host::image::ImageCell;
-use klamm_node_host::peers::Peers;
 use klamm_node_host::random::SharedRng;
 use klamm_node_host::waiting::gather::Wakes;
 use klamm_node_host::waiting::request_memory::RequestMemory;
@@ -71,7 +71,7 @@ impl Node {
     /// # Errors
     /// [`StartFault`]; the directories are unlocked again.
     pub fn open(options: NodeOptions) -> Result<Arc<Node>, StartFault> {
-        let NodeOptions { disk, settings, rng, workers, clock, now } = options;
+        let NodeOptions { disk, settings, rng, workers, clock, audit, now } = options;
         let settings = Arc::new(settings);
         let mut rng = SharedRng::new(rng);
         let directories = directories::open(&disk, &settings, &mut rng, now)?;
@@ -79,7 +79,8 @@ impl Node {
         let cut = loaded.cut.take();
         let start = loaded.start.clone();
         let not_applied = not_applied(loaded.images.latest(), &settings);
-        let node = Node::assemble(&directories, settings.clone(), loaded, workers, clock, rng, now);
+        let node =
+            Node::assemble(&directories, settings.clone(), loaded, workers, host(clock, rng, audit), now);
         for Unusable { dir, fault } in &directories.unusable {
             super::inspection::report_offline(&node.broker.common, dir, fault);
         }
@@ -115,11 +116,10 @@ impl Node {
         settings: Arc<Settings>,
         loaded: Loaded,
         workers: Box<dyn Workers>,
-        clock: Box<dyn WallClock>,
-        mut rng: SharedRng,
+        mut host: Host,
         now: Now,
     ) -> Node {
-        let incarnation_id = marked_incarnation_id(random_uuid(&mut rng));
+        let incarnation_id = marked_incarnation_id(random_uuid(&mut host.rng));
         let raft = Arc::new(loaded.raft);
         let loader = Arc::new(MetadataLoader::new(loaded.images));
         let options = ControllerOptions {
@@ -127,14 +127,17 @@ impl Node {
             settings: settings.clone(),
             bootstrap: loaded.bootstrap,
         };
-        let events = Arc::new(EventLog::default());
-        let controller =
-            QuorumController::new(raft.clone(), loader.clone(), options, rng.clone(), events.clone());
+        let controller = QuorumController::new(
+            raft.clone(),
+            loader.clone(),
+            options,
+            host.rng.clone(),
+            host.events.clone(),
+        );
         let controller = Arc::new(controller);
-        let peers = Arc::new(Peers::default());
         let fetcher = Arc::new(Mutex::new(metadata_fetcher(directories, &settings, &raft)));
         let quorum = OwnQuorum { controller: controller.clone(), fetcher: fetcher.clone() };
-        let controller_channel = Arc::new(ControllerChannel::new(Box::new(quorum), peers.clone()));
+        let controller_channel = Arc::new(ControllerChannel::new(Box::new(quorum), host.peers.clone()));
         let common = Arc::new(Common {
             static_settings: settings.clone(),
             controller_channel,
@@ -143,8 +146,8 @@ impl Node {
             epoch: AtomicI64::new(-1),
             image: ImageCell::new(Arc::default()),
             settings: Current::new(settings.clone()),
-            access: access(&settings, &events),
-            host: host(peers, clock, rng, events),
+            access: access(&settings, &host),
+            host,
             is_stopping: AtomicBool::new(false),
         });
         let metadata = MetadataManager::new(common, raft, loader, controller, fetcher);
@@ -293,10 +296,11 @@ fn metadata_fetcher(directories: &Directories, settings: &Settings, raft: &RaftC
     MetadataFetcher::new(settings, replica, addresses(settings, &raft.other_voters()))
 }
 
-fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Arc<EventLog>) -> Host {
+fn host(clock: Box<dyn WallClock>, rng: SharedRng, audit: Audit) -> Host {
+    let events = Arc::new(EventLog::default());
     let clock: Arc<dyn WallClock> = clock.into();
     Host {
-        peers,
+        peers: Arc::default(),
         peer_faults: Arc::default(),
         health: Health::new(clock.clone(), events.clone()),
         timers: Timers::new(),
@@ -307,6 +311,7 @@ fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Ar
         clock,
         rng,
         events,
+        audit,
         loggers: Arc::default(),
         slow_work: SlowWorkQueue::default(),
         schema_lookups: Arc::default(),
@@ -314,9 +319,9 @@ fn host(peers: Arc<Peers>, clock: Box<dyn WallClock>, rng: SharedRng, events: Ar
     }
 }
 
-fn access(settings: &Settings, events: &Arc<EventLog>) -> Access {
+fn access(settings: &Settings, host: &Host) -> Access {
     Access {
-        authorizer: authorizer(settings, events),
+        authorizer: authorizer(settings, host),
         quotas: Quotas::new(settings),
         request_memory: request_memory(&settings.limits),
         node_request_memory: request_memory(&settings.limits),
@@ -324,11 +329,14 @@ fn access(settings: &Settings, events: &Arc<EventLog>) -> Access {
     }
 }
 
-fn authorizer(settings: &Settings, events: &Arc<EventLog>) -> OnceLock<Box<dyn Authorizer>> {
+fn authorizer(settings: &Settings, host: &Host) -> OnceLock<Box<dyn Authorizer>> {
     let settings = &settings.security.authorization;
     match settings.is_enabled {
         true => {
-            OnceLock::from(Box::new(StandardAuthorizer::new(settings, events.clone())) as Box<dyn Authorizer>)
+            let Host { events, loggers, audit, .. } = host;
+            let authorizer =
+                StandardAuthorizer::new(settings, events.clone(), loggers.clone(), audit.clone());
+            OnceLock::from(Box::new(authorizer) as Box<dyn Authorizer>)
         }
         false => OnceLock::new(),
     }

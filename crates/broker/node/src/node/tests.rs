@@ -77,6 +77,7 @@ const SCRIPTS: [(&[Step], ErrorCode); 7] = [
 fn open() -> Arc<Node> {
     let sim = SimNode::new(1, &[]);
     let node = Node::open(NodeOptions {
+        audit: Default::default(),
         disk: Arc::new(sim.machine.disk.clone()),
         settings: sim.machine.settings.clone(),
         rng: Box::new(SeededRng::new(1)),

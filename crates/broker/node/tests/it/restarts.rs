@@ -255,6 +255,7 @@ fn several_threads_open_all_logs() {
     }
     sim.kill();
     let options = NodeOptions {
+        audit: Default::default(),
         disk: Arc::new(sim.machine.disk.clone()),
         settings: sim.machine.settings.clone(),
         rng: Box::new(SeededRng::new(1)),

@@ -4,6 +4,7 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
+use klamm_audit::Audit;
 use klamm_base::lock::Mutex;
 use klamm_node::Principal;
 use klamm_settings::SecurityProtocol;
@@ -20,6 +21,17 @@ use crate::logging::RateLimit;
 const LOGGER: &str = "org.apache.kafka.common.network.Selector";
 
 static LINES: RateLimit = RateLimit::per_second(10);
+
+/// How the audit log names a login with a certificate.
+const MECHANISM: &str = "TLS";
+
+/// The client of a handshake, and where its result is noted.
+#[derive(Clone, Copy)]
+pub(crate) struct Attempt<'a> {
+    pub peer: &'a Peer,
+    pub ticket: &'a Ticket,
+    pub audit: &'a Audit,
+}
 
 /// The server's side of TLS on one listener.
 pub struct TlsListener {
@@ -56,57 +68,59 @@ impl TlsListener {
     pub(crate) async fn accept(
         &self,
         socket: Stream,
-        peer: &Peer,
-        ticket: &Ticket,
+        attempt: Attempt<'_>,
         queue: &HandshakeQueue,
         deadline: Instant,
     ) -> Option<Stream> {
         let socket = match timeout_at(deadline, self.acceptor.accept_in_turn(socket, queue)).await {
-            Ok(accepted) => accepted.map_err(|fault| self.report(peer, ticket, &fault)).ok()?,
+            Ok(accepted) => accepted.map_err(|fault| self.report(attempt, &fault)).ok()?,
             Err(_) => {
-                warn_of(peer, ticket, "it was not complete within klamm.authentication.max.ms");
+                warn_of(attempt, "it was not complete within klamm.authentication.max.ms");
                 return None;
             }
         };
         if !self.protocol.uses_sasl() {
-            peer.connection.authenticated(self.principal(&socket, peer, ticket)?);
+            let connection = &attempt.peer.connection;
+            connection.authenticated(self.principal(&socket, attempt)?);
+            if attempt.audit.is_on() && socket.peer_name().is_some() {
+                attempt.audit.login(&connection.client(), MECHANISM);
+            }
         }
         Some(socket)
     }
 
-    fn principal(&self, socket: &Stream, peer: &Peer, ticket: &Ticket) -> Option<Principal> {
+    fn principal(&self, socket: &Stream, attempt: Attempt<'_>) -> Option<Principal> {
         let Some(name) = socket.peer_name() else { return Some(Principal::anonymous()) };
         let principal = self.user_of(&name).map(Principal::user);
         if principal.is_none() {
-            warn_of(
-                peer,
-                ticket,
-                format_args!("no rule of ssl.principal.mapping.rules applies to {name:.256}"),
-            );
+            warn_of(attempt, format_args!("no rule of ssl.principal.mapping.rules applies to {name:.256}"));
         }
         principal
     }
 
-    fn report(&self, peer: &Peer, ticket: &Ticket, fault: &HandshakeFault) {
+    fn report(&self, attempt: Attempt<'_>, fault: &HandshakeFault) {
         match fault {
             // Health checks of load balancers only connect.
             HandshakeFault::Closed { is_silent: true } => {
-                debug!(target: LOGGER, address = %peer.address, "the client left before the TLS handshake");
+                debug!(target: LOGGER, address = %attempt.peer.address, "the client left before the TLS handshake");
             }
             HandshakeFault::NotTls => {
                 let protocol = self.protocol.name();
                 warn_of(
-                    peer,
-                    ticket,
+                    attempt,
                     format_args!("the client does not speak TLS: set security.protocol={protocol} in it"),
                 );
             }
-            _ => warn_of(peer, ticket, fault),
+            _ => warn_of(attempt, fault),
         }
     }
 }
 
-fn warn_of(peer: &Peer, ticket: &Ticket, why: impl Display) {
+fn warn_of(attempt: Attempt<'_>, why: impl Display) {
+    let Attempt { peer, ticket, audit } = attempt;
+    if audit.is_on() {
+        audit.failed_login(&peer.connection.claimant(""), MECHANISM, &why.to_string());
+    }
     ticket.count(Unauthenticated::Failed);
     if let Some(suppressed) = LINES.admit() {
         let address = peer.address;

@@ -91,7 +91,7 @@ impl Acceptor {
         };
         if let Ok(socket) = prepare(stream, &self.limits) {
             let peer = self.listener.peer(address);
-            let tls = self.listener.tls.clone();
+            let tls = self.listener.tls.clone().map(|tls| (tls, self.listener.audit.clone()));
             network_threads.give(Accepted { socket, peer, tls, ticket, limits: self.limits });
         }
     }

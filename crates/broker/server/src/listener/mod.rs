@@ -7,6 +7,7 @@ mod machine;
 
 use std::sync::Arc;
 
+use klamm_audit::Audit;
 use klamm_node::ListenerRole;
 use klamm_security::sasl::SaslListener;
 
@@ -24,10 +25,12 @@ pub struct Listener {
     pub role: ListenerRole,
     pub tls: Option<Arc<TlsListener>>,
     pub sasl: Option<Arc<SaslListener>>,
+    /// Gets the results of TLS handshakes.
+    pub audit: Audit,
 }
 
 impl Listener {
     pub fn plaintext(name: &str, role: ListenerRole) -> Listener {
-        Listener { name: name.into(), role, tls: None, sasl: None }
+        Listener { name: name.into(), role, tls: None, sasl: None, audit: Audit::default() }
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use klamm_audit::Audit;
 use klamm_transport::Detached;
 
 use crate::admission::Ticket;
@@ -16,7 +17,7 @@ pub struct Accepted {
     pub socket: Detached,
     pub peer: Peer,
     /// The network thread performs the handshake.
-    pub tls: Option<Arc<TlsListener>>,
+    pub tls: Option<(Arc<TlsListener>, Audit)>,
     pub ticket: Ticket,
     pub limits: ConnectionLimits,
 }

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::arrival::{Accepted, Arrival, Client, Counts, Live};
 use super::pairs::Pairs;
+use crate::connection::handshake::Attempt;
 use crate::connection::{Connection, End, Shared, closed, evict};
 use crate::handler::Service;
 use crate::scheduling::partner::{Partner, Running, ThreadKind};
@@ -200,10 +201,11 @@ impl<S: Service> State<S> {
         let client = Client { peer: peer.clone(), limits, ticket, live, load: LoadMeter::default() };
         let deadline = Instant::now() + limits.authentication_max;
         let mut socket = socket.attach().inspect_err(|error| closed::report_lost(&peer, error)).ok()?;
-        if let Some(tls) = tls {
+        if let Some((tls, audit)) = tls {
             let queue = &self.handshakes[usize::from(peer.connection.role == ListenerRole::Controller)];
             // Boxed, so that the task of a connection does not keep the size of a handshake.
-            socket = Box::pin(tls.accept(socket, &peer, &client.ticket, queue, deadline)).await?;
+            let attempt = Attempt { peer: &peer, ticket: &client.ticket, audit: &audit };
+            socket = Box::pin(tls.accept(socket, attempt, queue, deadline)).await?;
         }
         let connection = Connection::new(socket, peer, self.service.clone(), &self.shared, limits);
         Some((connection.authenticated_by(deadline), client))

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_audit::{LOG_SETTING, TopicPatterns};
 use klamm_config::addresses::host_and_port;
 use klamm_config::definition::Refusal;
 
@@ -10,6 +11,7 @@ use super::values::Values;
 use crate::fault::SettingsFault;
 
 const HTTP_LISTENER: &str = "klamm.http.listener";
+const AUDIT_TOPICS: &str = "klamm.audit.topics";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservingSettings {
@@ -23,6 +25,9 @@ pub struct ObservingSettings {
     pub log_is_json: bool,
     /// Maximum number of lines from one place in the code; `None` = no limit.
     pub log_lines_per_second: Option<u32>,
+    /// The file of the audit log, `stdout`, or nothing.
+    pub audit_log: String,
+    pub audit_topics: TopicPatterns,
     /// Letters of the dialects in `/metrics`, if the request names none.
     pub metrics_dialects: Vec<String>,
     /// Maximum number of partitions, topics and group offsets with metrics of their own.
@@ -45,7 +50,10 @@ impl ObservingSettings {
     pub(super) fn from_values(values: &Values) -> Result<ObservingSettings, SettingsFault> {
         let lines = u32::try_from(values.int("klamm.log.lines.per.second")).unwrap_or(0);
         let http = http_address(values.text(HTTP_LISTENER).unwrap_or_default())?;
+        let audit_log = values.text(LOG_SETTING).unwrap_or_default().trim().to_owned();
         Ok(ObservingSettings {
+            audit_topics: audit_topics(values.list(AUDIT_TOPICS), &audit_log)?,
+            audit_log,
             telemetry: TelemetrySettings::from_values(values, http.is_some()),
             http,
             host_names: host_names::read(values, ObservingSettings::HOST_NAMES)?,
@@ -98,6 +106,20 @@ impl TelemetrySettings {
             memory_max: count("klamm.telemetry.memory.max.bytes"),
         }
     }
+}
+
+fn audit_topics(patterns: &[String], audit_log: &str) -> Result<TopicPatterns, SettingsFault> {
+    let refusal = match TopicPatterns::parse(patterns) {
+        Some(topics) if topics.patterns().is_empty() || !audit_log.is_empty() => return Ok(topics),
+        Some(_) => {
+            Refusal { reason: "there is no audit log", advice: "set klamm.audit.log to a file, or to stdout" }
+        }
+        None => Refusal {
+            reason: "it has a character that no topic has",
+            advice: "separate the names with commas, and use * for any text, as in payments,cards-*",
+        },
+    };
+    Err(SettingsFault::Refused { name: AUDIT_TOPICS, refusal })
 }
 
 fn http_address(text: &str) -> Result<Option<HttpAddress>, SettingsFault> {

@@ -16,6 +16,10 @@ pub(super) const ROWS: &[Definition] = &[
     int("klamm.log.lines.per.second", 100)
         .at_least(0)
         .works("Maximum number of log lines per second from one place in the code; others are counted. 0 sets no limit."),
+    string("klamm.audit.log", "")
+        .works("File of the audit log, or stdout. It lists logins, denials and changes. Empty turns it off."),
+    list("klamm.audit.topics", "")
+        .works("Topics whose readers and writers the audit log lists. In a name, * stands for any text."),
     list("klamm.metrics.dialects", "a,e")
         .some_of(&["a", "d", "e"])
         .works("Dialects of /metrics: a = jmx_exporter's sample rules, d = jmx_exporter without rules, e = kafka_exporter."),

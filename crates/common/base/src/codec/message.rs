@@ -11,7 +11,7 @@ use bytes::Bytes;
 ///
 /// The codec is compiled in the crates that call it, at their optimisation levels. So a direction that only tools need is
 /// not optimised, and a message that the program does not use is not compiled (ADR 0012).
-pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
+pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug + 'static {
     const SCHEMA: &'static MessageSchema;
 
     /// Reads the message; the reader is at its end afterwards, and following bytes are ignored.

@@ -27,6 +27,21 @@ impl Credentials {
             .filter(Credentials::is_well_formed)
     }
 
+    pub fn scheme(&self) -> &'static str {
+        match self {
+            Credentials::Basic { .. } => "Basic",
+            Credentials::Bearer(_) => "Bearer",
+        }
+    }
+
+    /// The name that the client claims; empty for a token.
+    pub fn user(&self) -> &str {
+        match self {
+            Credentials::Basic { user, .. } => user,
+            Credentials::Bearer(_) => "",
+        }
+    }
+
     /// The value of the header field.
     pub fn field(&self) -> String {
         match self {

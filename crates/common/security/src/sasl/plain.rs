@@ -36,7 +36,7 @@ impl PlainUsers {
             None => "unknown",
         };
         let message = "Authentication failed: Invalid username or password";
-        Err(Rejection::telling(message, format!("{cause} user {}", QuotedText(user))))
+        Err(Rejection::telling(message, format!("{cause} user {}", QuotedText(user))).of_user(user))
     }
 }
 

@@ -102,16 +102,22 @@ pub struct Rejection {
     pub message: Option<String>,
     /// The reason for the log, which may tell more than the client learns. It has no secrets or control characters.
     pub cause: String,
+    /// The name that the client has given, if the exchange has got so far.
+    pub user: Option<String>,
 }
 
 impl Rejection {
     /// The client learns only that its credentials are invalid.
     pub fn because(cause: impl Into<String>) -> Rejection {
-        Rejection { message: None, cause: cause.into() }
+        Rejection { message: None, cause: cause.into(), user: None }
     }
 
     pub fn telling(message: impl Into<String>, cause: impl Into<String>) -> Rejection {
-        Rejection { message: Some(message.into()), cause: cause.into() }
+        Rejection { message: Some(message.into()), cause: cause.into(), user: None }
+    }
+
+    pub(super) fn of_user(self, user: &str) -> Rejection {
+        Rejection { user: Some(user.to_owned()), ..self }
     }
 
     /// PLAIN and SCRAM do not let one user act as another.
@@ -120,6 +126,7 @@ impl Rejection {
             "Authentication failed: Client requested an authorization id that is different from username",
             format!("user {} asks to act as another user", QuotedText(user)),
         )
+        .of_user(user)
     }
 }
 

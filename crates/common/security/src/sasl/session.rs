@@ -91,8 +91,10 @@ pub struct AuthenticationFailure {
     /// Kafka's message for the client.
     pub message: String,
     /// The reason, for the server's log.
-    cause: String,
-    mechanism: Option<Mechanism>,
+    pub cause: String,
+    /// The name that the client has given, or that it had before.
+    pub user: Option<String>,
+    pub mechanism: Option<Mechanism>,
     stage: Stage,
 }
 
@@ -119,6 +121,11 @@ impl Session {
 
     pub fn listener(&self) -> &Arc<SaslListener> {
         &self.listener
+    }
+
+    /// The mechanism of the last accepted handshake.
+    pub fn mechanism(&self) -> Option<Mechanism> {
+        self.mechanism
     }
 
     pub fn expectation(&self) -> Expectation {
@@ -249,7 +256,7 @@ impl Session {
         Some(self.fail(rejection.clone()))
     }
 
-    fn fail(&mut self, Rejection { message, cause }: Rejection) -> AuthenticationFailure {
+    fn fail(&mut self, Rejection { message, cause, user }: Rejection) -> AuthenticationFailure {
         self.state = State::Failed;
         let (stage, during) = match self.user {
             Some(_) => (Stage::Again, "re-authentication"),
@@ -262,8 +269,9 @@ impl Session {
             )
         };
         let message = message.unwrap_or_else(general);
+        let user = user.or_else(|| self.user.clone());
         self.failure
-            .insert(AuthenticationFailure { message, cause, mechanism: self.mechanism, stage })
+            .insert(AuthenticationFailure { message, cause, user, mechanism: self.mechanism, stage })
             .clone()
     }
 }

@@ -5,8 +5,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_audit::Audit;
 use klamm_base::percent::encode_segment;
-use klamm_connect_api::Settings;
+use klamm_connect_api::{Plugins, Settings};
 use klamm_http::{Method, Request, Response, Status, Stop};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -14,10 +15,10 @@ use super::browser::BrowserRules;
 use super::route::{Route, flag, wants_warnings};
 use super::server::BrokerCheck;
 use super::views::{Views, empty, respond};
-use super::{actions, connectors, internal, plugins, server};
+use super::{actions, audit, connectors, internal, plugins, server};
 use crate::brokers::Brokers;
 use crate::herder::Herder;
-use crate::options::{Access, LocalApi, Rights};
+use crate::options::{Access, Caller, LocalApi, Rights};
 use crate::peers::{self, Call, REQUEST_TIME_MAX};
 use crate::refusal::Refusal;
 use crate::settings::{HEARTBEAT_INTERVAL, SESSION_TIMEOUT, STOP_DELAY, SYNC_TIMEOUT};
@@ -48,6 +49,7 @@ pub struct Api {
     pub(super) stop: Stop,
     stop_delay: Duration,
     access: Option<Rc<dyn Access>>,
+    audit: Audit,
     browser: BrowserRules,
     broker_check: BrokerCheck,
 }
@@ -55,12 +57,18 @@ pub struct Api {
 impl Api {
     /// # Errors
     /// The message about an invalid or unsupported setting.
-    pub fn new(settings: &Settings, access: Option<Rc<dyn Access>>, brokers: Brokers) -> Result<Api, String> {
+    pub fn new(
+        settings: &Settings,
+        access: Option<Rc<dyn Access>>,
+        audit: Audit,
+        brokers: Brokers,
+    ) -> Result<Api, String> {
         Ok(Api {
             phase: RefCell::new(Phase::Starting),
             stop: Stop::default(),
             stop_delay: settings.millis(&STOP_DELAY),
-            broker_check: BrokerCheck { brokers, shows_cause: access.is_none() },
+            broker_check: BrokerCheck { brokers, shows_cause: access.is_none(), audit: audit.clone() },
+            audit,
             access,
             browser: BrowserRules::new(settings)?,
         })
@@ -117,17 +125,47 @@ impl Api {
         if !is_served {
             return Err(Refusal::http(Status::NotFound));
         }
-        let rights = match &self.access {
+        let caller = match &self.access {
             Some(access) if route.needs_login() => match access.check(request).await {
-                Ok(rights) => rights,
+                Ok(caller) => caller,
                 Err(response) => return Ok(response),
             },
-            _ => Rights::Full,
+            _ => {
+                let user = request.peer.certificate_name.as_deref().unwrap_or("ANONYMOUS").to_owned();
+                Caller { user, rights: Ok(Rights::Full) }
+            }
         };
-        if rights == Rights::ReadOnly && !matches!(head.method, Method::Get | Method::Head) {
-            return Err(Refusal::Error(Status::Forbidden, "This user may only read".to_owned()));
+        Ok(self.handle_audited(request, &route, caller).await)
+    }
+
+    async fn handle_audited(
+        &self,
+        request: &Request,
+        route: &Route,
+        Caller { user, rights }: Caller,
+    ) -> Response {
+        let event = || match &*self.phase.borrow() {
+            Phase::Ready(herder, _) => audit::event(request, route, &user, herder.worker.plugins()),
+            _ => audit::event(request, route, &user, &Plugins::default()),
+        };
+        let change = (self.audit.is_on() && audit::is_change(route)).then(|| self.audit.begin(event()));
+        let response = match rights {
+            Err(response) => response,
+            Ok(Rights::ReadOnly) if !matches!(request.head.method, Method::Get | Method::Head) => {
+                Refusal::Error(Status::Forbidden, "This user may only read".to_owned()).into_response()
+            }
+            Ok(rights) => {
+                self.handle_in_phase(request, route, rights).await.unwrap_or_else(Refusal::into_response)
+            }
+        };
+        match change {
+            Some(change) => change.finish(response.status.code()),
+            None if self.audit.is_on() && response.status == Status::Forbidden => {
+                self.audit.denial(event(), response.status.code());
+            }
+            None => {}
         }
-        self.handle_in_phase(request, &route, rights).await
+        response
     }
 
     async fn handle_in_phase(
@@ -198,7 +236,7 @@ async fn handle(
     let herder = views.herder;
     let body = match route {
         Route::Health => return Ok(server::health(herder, broker_check).await),
-        Route::Metrics => return Ok(server::metrics(herder)),
+        Route::Metrics => return Ok(server::metrics(herder, &broker_check.audit)),
         Route::List => return Ok(connectors::list(views, request)),
         Route::Create => return connectors::create(views, request).await,
         Route::Connector(name, action) => return connectors::handle(views, request, name, *action).await,

@@ -21,6 +21,19 @@ const NAMES: [&str; 11] = [
     "api.key",
     "authorization",
 ];
+/// Settings of all connectors.
+const COMMON: [&str; 10] = [
+    "name",
+    "connector.class",
+    "tasks.max",
+    "topics",
+    "topics.regex",
+    "key.converter",
+    "value.converter",
+    "header.converter",
+    "transforms",
+    "predicates",
+];
 /// Parts of values with secrets, such as the parameters of URLs.
 const VALUES: [&str; 5] = ["password=", "secret=", "token=", "key=", "signature="];
 
@@ -32,6 +45,25 @@ pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -
         }
     }
     without_salts(config)
+}
+
+/// Like [`mask`], but shows only the values that are known to be no secrets. A log is kept for long, and it also gets
+/// configurations with unknown classes and misspelt names.
+pub fn mask_unknown(plugins: &Plugins, config: Properties) -> Properties {
+    let is_known = |name: &str| {
+        COMMON.iter().any(|common| name == *common)
+            || name.starts_with("errors.")
+            || (name.starts_with("transforms.") && name.ends_with(".type"))
+            || rows(plugins, &config, name).next().is_some()
+    };
+    let known = config
+        .iter()
+        .map(|(name, value)| (name.clone(), if is_known(name) { value } else { MASK }.to_owned()));
+    mask(plugins, &config, known.collect())
+}
+
+pub fn names_without_salts(names: Vec<String>) -> Vec<String> {
+    without_salts(names.into_iter().map(|name| (name, String::new())).collect()).into_keys().collect()
 }
 
 /// Debezium's masks have their salts in the names of the settings. With the salt, a reader of the topic could
@@ -68,11 +100,19 @@ fn has_login(value: &str) -> bool {
 /// Whether a setting is a password in the table of the connector, or of one of its converters, transforms or
 /// predicates.
 fn is_password(plugins: &Plugins, connector: &Properties, name: &str) -> bool {
+    rows(plugins, connector, name).any(|row| row.kind == Kind::Password)
+}
+
+/// The rows of a setting in these tables.
+fn rows<'a>(
+    plugins: &'a Plugins,
+    connector: &'a Properties,
+    name: &'a str,
+) -> impl Iterator<Item = &'a Setting> {
     // Each value of the configuration is tried as the name of a class.
-    connector.iter().any(|(class_key, class_name)| {
-        let Some(short_name) = name_in_plugin(class_key, name) else { return false };
-        let Some(class) = find_class(plugins, class_name.trim()) else { return false };
-        Setting::find(class.settings, short_name).is_some_and(|row| row.kind == Kind::Password)
+    connector.iter().filter_map(|(class_key, class_name)| {
+        let short_name = name_in_plugin(class_key, name)?;
+        Setting::find(find_class(plugins, class_name.trim())?.settings, short_name)
     })
 }
 

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use klamm_audit::Audit;
 use klamm_connect_runtime::State;
 use klamm_http::{Request, Response, Status};
 use serde_json::{Value, json};
@@ -29,12 +30,13 @@ pub fn root(cluster_id: Option<&str>) -> Value {
     json!({"version": VERSION, "commit": concat!("klamm-", env!("CARGO_PKG_VERSION")), "kafka_cluster_id": cluster_id})
 }
 
-/// What `/health` says about the brokers.
+/// What `/health` says about the brokers and the audit log.
 pub struct BrokerCheck {
     pub brokers: Brokers,
     /// False if the API has logins: `/health` needs none, and the cause of an outage can reveal addresses and
     /// the name of the worker's user. The names of connectors are then left out too.
     pub shows_cause: bool,
+    pub audit: Audit,
 }
 
 /// An outage of the brokers changes only the message, since a restart of the worker would not end it.
@@ -43,6 +45,13 @@ pub async fn health_response(status: Status, word: &str, message: &str, check: &
         Ok(()) => message.to_owned(),
         Err(failure) if check.shows_cause => format!("{message} It {}", failure.message),
         Err(_) => format!("{message} It cannot reach bootstrap.servers."),
+    };
+    let message = match check.audit.trouble() {
+        None => message,
+        Some(trouble) if check.shows_cause => {
+            format!("{message} Its audit log is incomplete: {}.", trouble.cause)
+        }
+        Some(_) => format!("{message} Its audit log is incomplete."),
     };
     respond(status, &json!({"status": word, "message": message}))
 }
@@ -87,8 +96,14 @@ fn failures(herder: &Herder, shows_names: bool) -> String {
     format!("{counted}: {}{more}.", names.join(", "))
 }
 
-pub fn metrics(herder: &Herder) -> Response {
+pub fn metrics(herder: &Herder, audit: &Audit) -> Response {
     let mut text = herder.worker.metrics();
+    if audit.is_on() {
+        let name = "klamm_connect_audit_failing";
+        let help = "1 if the audit log cannot be written, or has lost events in the last hour.";
+        let value = u8::from(audit.trouble().is_some());
+        text.push_str(&format!("# HELP {name} {help}\n# TYPE {name} gauge\n{name} {value}\n"));
+    }
     if !herder.is_standalone() {
         append_group_metrics(&mut text, herder);
     }

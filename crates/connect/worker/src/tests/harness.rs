@@ -63,10 +63,11 @@ impl LogLevels for Levels {
 pub struct Users;
 
 impl Access for Users {
-    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<Rights, Response>> {
+    fn check<'a>(&'a self, request: &'a Request) -> LocalFuture<'a, Result<crate::Caller, Response>> {
+        let caller = |rights| crate::Caller { user: request.head.field("authorization"), rights: Ok(rights) };
         Box::pin(std::future::ready(match request.head.field("authorization").as_str() {
-            "writer" => Ok(Rights::Full),
-            "reader" => Ok(Rights::ReadOnly),
+            "writer" => Ok(caller(Rights::Full)),
+            "reader" => Ok(caller(Rights::ReadOnly)),
             _ => Err(Response::text(Status::Unauthorized, "who?")),
         }))
     }

@@ -39,6 +39,7 @@ impl Running {
     pub async fn try_start(mode: Mode, file: &Properties, plugins: Plugins) -> Result<Running, WorkerFault> {
         let ((ready, url), (stop, stopped)) = (oneshot::channel(), oneshot::channel());
         let options = Options {
+            audit: Default::default(),
             mode,
             properties: file.clone(),
             plugins,

@@ -32,7 +32,10 @@ pub fn with_worker(more: &[(&str, &str)], test: impl AsyncFnOnce(Client)) {
         let (settings, changes, (sender, events)) =
             (settings::read(&given).unwrap(), Changes::default(), unbounded_channel());
         let (api, listeners) = (
-            Rc::new(Api::new(&settings, Some(Rc::new(Users)), Brokers::new(&config).unwrap()).unwrap()),
+            Rc::new(
+                Api::new(&settings, Some(Rc::new(Users)), Default::default(), Brokers::new(&config).unwrap())
+                    .unwrap(),
+            ),
             Listeners::bind(&settings).await.unwrap(),
         );
         let client = Client(listeners.url.clone());
@@ -229,7 +232,8 @@ fn health_names_a_silent_broker_unless_the_api_needs_a_login() {
     in_local_set(async {
         let config = Arc::new(WorkerConfig::new(&given, Mode::Standalone, Vec::new()).unwrap());
         let settings = settings::read(&given).unwrap();
-        let api = Rc::new(Api::new(&settings, None, Brokers::new(&config).unwrap()).unwrap());
+        let api =
+            Rc::new(Api::new(&settings, None, Default::default(), Brokers::new(&config).unwrap()).unwrap());
         let listeners = Listeners::bind(&settings).await.unwrap();
         let client = Client(listeners.url.clone());
         let _serving = listeners.serve(&api);

@@ -31,8 +31,10 @@ pub const CRATES: &[Entry] = &[
     pure("records", "base"),
     pure("config", "java"),
     pure("security", "base java config"),
+    // Nodes and all HTTP services write to one audit log (ADR 0035).
+    pure("audit", "base"),
     // The table and the rules of a broker, which clients do not compile (ADR 0023).
-    pure("settings", "java config"),
+    pure("settings", "audit java config"),
     pure("raft", "base wire-derive"),
     pure("replica", "base"),
     // The controller and the command line run the same planner (ADR 0016).
@@ -50,13 +52,13 @@ pub const CRATES: &[Entry] = &[
     // The parts of a node (ADR 0030). Queues, links, tiering and administration do not know each other.
     pure(
         "node-host",
-        "base config coordinator link log metadata raft records remote replica security settings wire",
+        "audit base config coordinator link log metadata raft records remote replica security settings wire",
     ),
     pure(
         "node-data",
         "balance base coordinator link log metadata node-host records remote replica settings wire",
     ),
-    pure("node-quorum", "balance base log metadata node-data node-host raft records settings wire"),
+    pure("node-quorum", "audit balance base log metadata node-data node-host raft records settings wire"),
     pure(
         "node-coordinators",
         "base config coordinator java link log metadata node-data node-host node-quorum records recovery \
@@ -84,7 +86,7 @@ pub const CRATES: &[Entry] = &[
     ),
     pure(
         "node",
-        "balance base config log metadata node-admin node-coordinators node-data node-host node-links \
+        "audit balance base config log metadata node-admin node-coordinators node-data node-host node-links \
          node-queues node-quorum node-tiering raft records recovery replica security settings wire",
     ),
     pure("schema", "base"),
@@ -101,10 +103,13 @@ pub const CRATES: &[Entry] = &[
     // Its API has no types of other crates (ADR 0008).
     with_io("client", "client-core"),
     // The programs `klamm` and `klamm-connect` share these two (ADR 0019).
-    with_io("process", "system time base config security transport"),
-    with_io("access", "base java security http client-core"),
+    with_io("process", "audit system time base config security transport"),
+    with_io("access", "audit base java security http client-core"),
     // It uses a cluster only as a client (ADR 0009).
-    with_io("registry", "access base link wire records settings security schema transport http client-core"),
+    with_io(
+        "registry",
+        "audit access base link wire records settings security schema transport http client-core",
+    ),
     // The console and the command line use a cluster only as clients, through the same operations (ADR 0010).
     // `klamm restore` also reads the store of tiered storage, and `klamm connector` uses Connect's REST API.
     with_io(
@@ -118,20 +123,23 @@ pub const CRATES: &[Entry] = &[
     ),
     with_io(
         "console",
-        "access base config settings security transport http client-core operations record-operations",
+        "audit access base config settings security transport http client-core operations record-operations",
     ),
     // The REST API is a client of the cluster, with the credentials of its callers (ADR 0026).
-    with_io("rest", "time base wire records config settings security transport http client-core access"),
+    with_io(
+        "rest",
+        "audit time base wire records config settings security transport http client-core access",
+    ),
     with_io(
         "cli",
-        "system time base wire config settings security transport client-core operations \
+        "audit system time base wire config settings security transport client-core operations \
          record-operations",
     ),
-    with_io("server", "system base wire settings security log node client-core transport process"),
+    with_io("server", "audit system base wire settings security log node client-core transport process"),
     // Only this crate knows both the server and the services next to it (ADR 0012).
     with_io(
         "assembly",
-        "system time base java wire config settings security gssapi log node client-core transport http \
+        "audit system time base java wire config settings security gssapi log node client-core transport http \
          store process access server registry remote console rest",
     ),
     with_io("tool-base", "time base java wire config settings log metadata client-core"),
@@ -173,11 +181,11 @@ pub const CRATES: &[Entry] = &[
     with_io("connect-runtime", "base java connect-api client-core"),
     with_io(
         "connect-worker",
-        "system base java wire config http transport connect-api connect-runtime client-core",
+        "audit system base java wire config http transport connect-api connect-runtime client-core",
     ),
     with_io(
         "connect",
-        "system access client-core config strimzi connect-api connect-basic connect-converters \
+        "audit system access client-core config strimzi connect-api connect-basic connect-converters \
          connect-datagen connect-debezium-mysql connect-debezium-postgres connect-jdbc connect-mirror \
          connect-runtime connect-s3 connect-transforms connect-worker http process security transport",
     ),

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -91,7 +91,9 @@ impl Root {
             let path = std::path::absolute(&self.path)?;
             let missing = path.ancestors().take_while(|folder| !folder.exists()).count();
             if missing > 0 {
-                fs::create_dir_all(&path)?;
+                // The store has the records of all topics, so other users must not enter it.
+                path.parent().map_or(Ok(()), fs::create_dir_all)?;
+                fs::DirBuilder::new().recursive(true).mode(0o770).create(&path)?;
                 path.ancestors().take(missing + 1).try_for_each(sync_folder)?;
                 info!(target: LOGGER, "created the directory {} for remote segments", path.display());
             }

@@ -26,11 +26,11 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Event, Metadata, Subscriber};
 
-use hourly_file::HourlyFile;
 use line::Format;
 use recent::Recent;
 use site_limits::{SiteLimits, Suppressed};
 
+pub(crate) use hourly_file::HourlyFile;
 pub use levels::{Levels, parse_level};
 pub use rate_limit::RateLimit;
 pub use recent::RecentLine;
@@ -58,7 +58,7 @@ pub fn init(levels: Levels) {
 /// # Errors
 /// The file cannot be written.
 pub fn also_to(file: PathBuf) -> io::Result<()> {
-    *LOG.file.lock() = Some(HourlyFile::open(file, now_ms())?);
+    *LOG.file.lock() = Some(HourlyFile::open(file, HourlyFile::PUBLIC, now_ms())?);
     Ok(())
 }
 
@@ -102,7 +102,7 @@ pub fn print(text: &str) {
     let _ = io::stdout().lock().write_all(lines.as_bytes());
 }
 
-fn now_ms() -> u64 {
+pub(crate) fn now_ms() -> u64 {
     let since_1970 = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
     u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX)
 }

@@ -8,6 +8,7 @@
 //! the broker to stop → close the listeners → network threads complete the running requests and close their connections →
 //! disk threads end → the node writes checkpoints and clean-shutdown markers, and unlocks the directories.
 
+mod audit;
 mod controlled_shutdown;
 mod http_services;
 mod space;
@@ -20,7 +21,7 @@ use std::time::{Duration, Instant};
 use klamm_base::ErrorCode;
 use klamm_config::nearest;
 use klamm_log::disk::real::RealDisk;
-use klamm_node::{ListenerRole, Node, NodeOptions, Phase, RegistrationFault, Services, StartFault};
+use klamm_node::{Audit, ListenerRole, Node, NodeOptions, Phase, RegistrationFault, Services, StartFault};
 use klamm_process::heap;
 use klamm_server::host::events;
 use klamm_server::host::work::Work;
@@ -92,6 +93,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let lookups = Lookups::prepare(&settings).map_err(ServerFault::Security)?;
     make_absolute(&mut settings)?;
     name_ignored_settings(&settings);
+    let audit_writer = audit::start(&settings)?;
     let mut security = NodeSecurity::prepare(&settings).await?;
     let store = store::configured(&settings)?;
     let node_id = settings.identity.node_id;
@@ -102,7 +104,8 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
         () = space::wait_for_space(&settings) => {}
         _ = signals.next() => return Ok(signals.stopped_by()),
     }
-    let (node, is_stopped) = open(&mut signals, node_options(&settings, clock), node_id).await?;
+    let options = node_options(&settings, clock, audit_writer.audit.clone());
+    let (node, is_stopped) = open(&mut signals, options, node_id).await?;
     if is_stopped {
         let stopped = on_own_thread("klamm-stop", move || stop_node(&node, clock, node_id))?;
         return signals.or_exit_on_signal(stopped).await.map(|()| signals.stopped_by());
@@ -116,7 +119,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let _ = dumped.set(Arc::downgrade(&observed));
     *subject.borrow_mut() = Some(observed.clone());
     // Opened before this node's broker has started, because brokers of other nodes need the controller.
-    accept_on(controller_listeners, &mut serving, &settings, &security)?;
+    accept_on(controller_listeners, &mut serving, &settings, &security, &work.node)?;
     serving.start_tasks(&work, security.caller());
     serving.tasks.spawn_local(security.sasl().maintain(Services(&work.node).health().clone()));
     let started = start_unless_stopped(&mut signals, &work, &settings).await;
@@ -126,7 +129,7 @@ async fn run(mut settings: Settings, ready: impl FnOnce(&Settings)) -> Result<St
     let mut started = started.and_then(|rest| Ok((console.start(&settings, &security, observed)?, rest)));
     if let Ok((console, rest)) = &mut started {
         lookups.serve(registry.handle(), &mut serving.tasks, &work.node, clock);
-        accept_on(broker_listeners, &mut serving, &settings, &security)?;
+        accept_on(broker_listeners, &mut serving, &settings, &security, &work.node)?;
         serving.tasks.spawn_local(security.follow_changes(&work.node));
         security.announce(&settings);
         announce(&settings);
@@ -172,13 +175,14 @@ async fn start_unless_stopped(
     }
 }
 
-fn node_options(settings: &Settings, clock: Clock) -> NodeOptions {
+fn node_options(settings: &Settings, clock: Clock, audit: Audit) -> NodeOptions {
     NodeOptions {
         disk: RealDisk::shared(),
         settings: settings.clone(),
         rng: Box::new(OsRng),
         workers: Box::new(StartThreads),
         clock: Box::new(clock),
+        audit,
         now: clock.now(),
     }
 }
@@ -251,11 +255,13 @@ fn accept_on(
     serving: &mut Serving,
     settings: &Settings,
     security: &NodeSecurity,
+    node: &Node,
 ) -> Result<(), ServerFault> {
     for BoundListener { name, role, bound } in listeners {
         let listener = Listener {
             tls: security.tls_of(&name),
             sasl: security.sasl().listener(&name),
+            audit: Services(node).audit().clone(),
             ..Listener::plaintext(&name, role)
         };
         let sockets = bound
@@ -360,6 +366,7 @@ fn bind_role(
 
 /// Logs the lines that scripts and test frameworks wait for.
 fn announce(settings: &Settings) {
+    audit::warn_of_open_metadata(settings);
     let node_id = settings.identity.node_id;
     for endpoint in settings.listeners.broker.iter().chain(&settings.listeners.controller) {
         let name = &endpoint.name;

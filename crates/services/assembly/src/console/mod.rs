@@ -71,6 +71,7 @@ impl BoundConsole {
         let node = &observed.work.node;
         let clock = observed.work.clock;
         let options = Options {
+            audit: Services(node).audit().clone(),
             settings: ConsoleSettings {
                 host_names: host_names(settings, &endpoint),
                 ..settings.console.clone()

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_client_core::{Address, ClusterOptions};
 use klamm_config::tls::ClientAuth;
-use klamm_node::Node;
+use klamm_node::{Node, Services};
 use klamm_registry::{AccessOptions, Authority, CLIENT_ID_PREFIX, ClusterAccess, Handle, Options, Registry};
 use klamm_security::sasl::Mechanism;
 use klamm_server::clock::Clock;
@@ -114,6 +114,7 @@ fn access(settings: &Settings, security: &NodeSecurity, node: Arc<Node>, clock: 
     let names = sasl.iter().flat_map(|sasl| sasl.mechanism_names());
     let tls = security.tls_of(NAME);
     AccessOptions {
+        audit: Services(&node).audit().clone(),
         mechanisms: names.filter_map(|name| Mechanism::from_name(&name)).collect(),
         allows_anonymous: sasl.is_none() || settings.registry.allows_anonymous,
         needs_certificates: settings.registry.uses_tls()

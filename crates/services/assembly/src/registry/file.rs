@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_access::SettingNames;
+use klamm_audit::{Audit, LOG_SETTING};
 use klamm_client_core::{Security, properties};
 use klamm_config::tls::{ClientAuth, TlsOptions};
 use klamm_config::{Properties, nearest};
@@ -35,7 +36,8 @@ const ACCESS: SettingNames = SettingNames {
 const CLIENT_AUTHENTICATION: &str = "ssl.client.authentication";
 const BETWEEN_NODES: [&str; 2] = ["inter.instance.protocol", "schema.registry.inter.instance.protocol"];
 /// Names that are read here, and `debug`, which every sample file has.
-const NAMES: [&str; 10] = [
+const NAMES: [&str; 11] = [
+    LOG_SETTING,
     BOOTSTRAP,
     INIT_TIMEOUT,
     STOP_DELAY,
@@ -208,6 +210,7 @@ impl File<'_> {
         let rules = PrincipalRules::parse(self.text("ssl.principal.mapping.rules").unwrap_or("DEFAULT"));
         let rules = rules.map_err(|fault| fault.to_string())?;
         Ok(AccessOptions {
+            audit: Audit::default(),
             allows_anonymous: mechanisms.is_empty() || settings.allows_anonymous,
             applies_acls: settings.applies_acls && (has_certificates || !mechanisms.is_empty()),
             needs_certificates: client_auth == ClientAuth::Required,

@@ -1,8 +1,10 @@
 //! Runs a registry in a process of its own, for any Kafka cluster.
 
+use klamm_audit::{LOG_SETTING, TopicPatterns};
 use klamm_client_core::properties::Resolved;
 use klamm_config::Properties;
 use klamm_config::tls::ClientAuth;
+use klamm_process::audit::AuditWriter;
 use klamm_process::java_options;
 use klamm_process::signals::{StopSignals, StoppedBy};
 use klamm_registry::{CLIENT_ID_PREFIX, Options, Registry};
@@ -35,7 +37,10 @@ async fn run(file: &File<'_>) -> Result<StoppedBy, String> {
     }
     let init_timeout = file.init_timeout()?;
     let stop_delay = file.stop_delay()?;
-    let options = options(file)?;
+    let mut options = options(file)?;
+    let target = file.0.get(LOG_SETTING).map_or("", String::as_str);
+    let audit_writer = AuditWriter::start(target, TopicPatterns::default(), "registry")?;
+    options.access.audit = audit_writer.audit.clone();
     warn_of_access(file, &options);
     let addresses = sockets::addresses(&options.settings);
     let registry = Registry::start(options).map_err(system)?;

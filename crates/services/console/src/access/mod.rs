@@ -14,6 +14,7 @@ use std::net::IpAddr;
 use std::rc::Rc;
 
 use klamm_access::{LoginFault, Logins};
+use klamm_audit::{Client, Service};
 use klamm_http::Request;
 use klamm_operations::{Fault, FaultKind, Result};
 use klamm_security::sasl::{Credentials, Identity};
@@ -41,6 +42,15 @@ impl Sender {
             authorization: head.field("authorization"),
             uses_https: peer.is_encrypted || head.field("origin").starts_with("https:"),
         }
+    }
+
+    /// The sender with this name, for the audit log.
+    pub fn client(&self, user: &str) -> Client {
+        Client::new(Service::Console, user, self.address)
+    }
+
+    pub fn has_password_or_token(&self) -> bool {
+        Credentials::parse(&self.authorization).is_some()
     }
 }
 
@@ -104,11 +114,19 @@ impl Access {
                 _ => Ok(Identity::user("")),
             }
         });
-        match self.guesses.user(credentials, sender.address, check).await {
+        let result = match self.guesses.user(credentials, sender.address, check).await {
             Ok(_) => user().await,
             Err(LoginFault::Refused(message)) => Err(Fault::new(FaultKind::Unauthenticated, message)),
             Err(LoginFault::Unavailable(message)) => Err(Fault::new(FaultKind::Unavailable, message)),
+        };
+        if let Err(Fault { kind: FaultKind::Unauthenticated | FaultKind::Forbidden, message, .. }) = &result {
+            self.options.audit.failed_login(
+                &sender.client(credentials.user()),
+                credentials.scheme(),
+                message,
+            );
         }
+        result
     }
 
     /// Begins a session. Returns the value of `Set-Cookie` too.

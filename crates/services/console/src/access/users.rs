@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_audit::{Client, Service};
 use klamm_operations::{FaultKind, Result};
 use klamm_security::sasl::Credentials;
 use tokio::time::Instant;
@@ -53,6 +54,11 @@ impl Users {
                 self.present.borrow_mut().remove(&key);
             }
         })?;
+        if let Some((account, credentials)) = account.as_ref().zip(credentials) {
+            self.options
+                .audit
+                .login(&Client::new(Service::Console, &account.name, address), credentials.scheme());
+        }
         self.admit(key, account, address)
     }
 

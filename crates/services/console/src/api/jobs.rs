@@ -22,7 +22,7 @@ const LISTED_MAX: usize = 500;
 const CHANGED_MAX: usize = 10_000;
 
 pub fn routes(api: &mut Routes) {
-    api.get("/groups/{group}/jobs", "List the unfinished jobs of a share group", jobs);
+    api.records("/groups/{group}/jobs", "List the unfinished jobs of a share group", jobs);
     api.action(Method::Post, "/groups/{group}/cancel", "Cancel jobs", async |call, request, mode| {
         change(Action::Cancel, call, request, mode).await
     });
@@ -35,7 +35,11 @@ pub fn routes(api: &mut Routes) {
         "End the locks of jobs",
         async |call, request, mode| change(Action::Unlock, call, request, mode).await,
     );
-    api.get("/groups/{group}/dead-letters", "List the dead letters that a redrive would find", dead_letters);
+    api.records(
+        "/groups/{group}/dead-letters",
+        "List the dead letters that a redrive would find",
+        dead_letters,
+    );
     api.action(Method::Post, "/groups/{group}/redrive", "Send dead letters back", redrive);
 }
 

@@ -36,7 +36,7 @@ thread_local! {
 }
 
 pub fn routes(api: &mut Routes) {
-    api.get("/topics/{name}/records", "Browse or search records", page);
+    api.records("/topics/{name}/records", "Browse or search records", page);
     api.action(Method::Post, "/topics/{name}/records", "Produce a record", produce);
     api.events("/topics/{name}/tail", "Follow new records", tail);
     api.download(
@@ -49,7 +49,7 @@ pub fn routes(api: &mut Routes) {
     });
     api.action(Method::Post, "/topics/{name}/import", "Produce the records of a file", import);
     api.action(Method::Post, "/topics/{name}/replay", "Write records to another topic", replay);
-    api.get("/topics/{name}/records/{partition}/{offset}", "Get a record in full", one);
+    api.records("/topics/{name}/records/{partition}/{offset}", "Get a record in full", one);
     api.download("/topics/{name}/records/{partition}/{offset}/{part}", "Download a key or value", raw);
 }
 

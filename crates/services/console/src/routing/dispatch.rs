@@ -3,16 +3,18 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use klamm_audit::{Audit, Event, PendingChange};
 use klamm_base::text::Quoted;
 use klamm_http::{Head, Method, Reply, Request, Response, Status};
 use klamm_operations::{Fault, FaultKind, Mode, Result};
+use serde_json::Value;
 use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tracing::info;
 
 use super::call::Call;
 use super::route::{Handle, Kind, PREFIX, Pending, Route};
-use super::{path, responses};
+use super::{audit, path, responses};
 use crate::access::Sender;
 use crate::context::Context;
 
@@ -20,6 +22,8 @@ use crate::context::Context;
 const HANDLER_TIME_MAX: Duration = Duration::from_secs(60);
 /// Maximum size of a body from a client that is not logged in.
 const PUBLIC_BYTES_MAX: usize = 64 << 10;
+
+const ANONYMOUS: &str = "ANONYMOUS";
 
 type Parameters = Vec<(String, String)>;
 
@@ -46,12 +50,45 @@ pub async fn respond(routes: &[Route<Handler>], context: &Rc<Context>, request: 
             handle((context, sender), route.input.read(parameters, &request.body)?, mode).await
         }
         Handler::OfUser(handle) => {
-            let user = context.access.user(&sender).await?;
+            let event = |user, input: &_| audit::event(sender.client(user), &request.head, route.path, input);
+            let user = context.access.user(&sender).await.inspect_err(|fault| {
+                // Wrong credentials are recorded as a failed login.
+                if !sender.has_password_or_token() && fault.kind != FaultKind::Unavailable {
+                    context
+                        .options
+                        .audit
+                        .denial(event(ANONYMOUS, &Value::Null), responses::status_of(fault).code());
+                }
+            })?;
+            let input = route.input.read(parameters, &request.body);
+            let event = event(user.name().unwrap_or(ANONYMOUS), input.as_ref().unwrap_or(&Value::Null));
             let call = Call { user, context, sender: Rc::new(sender), stop: request.stop.clone() };
-            check_mode(&call, mode)?;
-            let pending = handle(call.clone(), route.input.read(parameters, &request.body)?, mode);
-            run(call, pending, (mode == Mode::Apply).then_some(request.head)).await
+            let pending = match check_mode(&call, mode).and(input) {
+                Ok(input) => handle(call.clone(), input, mode),
+                Err(fault) => Box::pin(std::future::ready(Err(fault))),
+            };
+            let audit = call.context.options.audit.clone();
+            if mode == Mode::Apply {
+                return run(call, pending, Some((request.head, audit.begin(event)))).await;
+            }
+            let result = run(call, pending, None).await;
+            record_question(&audit, event, route.kind, &result);
+            result
         }
+    }
+}
+
+fn record_question(audit: &Audit, event: Event, kind: Kind, result: &Result<Reply>) {
+    let mut topics = event.resources.iter().filter(|resource| resource.kind == "topic").peekable();
+    // A page of a group can show the records of any topic.
+    let is_covered =
+        if topics.peek().is_none() { audit.has_topics() } else { topics.any(|it| audit.covers(&it.name)) };
+    match result {
+        Err(fault) if fault.kind == FaultKind::Forbidden => audit.denial(event, Status::Forbidden.code()),
+        Ok(_) if is_covered && matches!(kind, Kind::Records | Kind::Events | Kind::Download) => {
+            audit.access(event)
+        }
+        _ => {}
     }
 }
 
@@ -100,12 +137,15 @@ fn check_mode(call: &Call, mode: Mode) -> Result<()> {
 }
 
 /// The handler has its own task, so that a closed connection does not interrupt a change, and a panic gets a response.
-async fn run(call: Call, pending: Pending, change: Option<Head>) -> Result<Reply> {
+async fn run(call: Call, pending: Pending, change: Option<(Head, PendingChange)>) -> Result<Reply> {
     let permit = call.context.requests.clone().acquire_owned().await;
     let task = spawn_local(async move {
         let result =
             timeout(HANDLER_TIME_MAX, pending).await.unwrap_or_else(|_| Err(too_slow(change.is_some())));
-        change.inspect(|head| after_change(&call, head, result.is_ok()));
+        if let Some((head, change)) = change {
+            after_change(&call, &head, result.is_ok());
+            change.finish(result.as_ref().map_or_else(responses::status_of, |_| Status::Ok).code());
+        }
         drop(permit);
         result
     });
@@ -125,7 +165,7 @@ fn too_slow(is_change: bool) -> Fault {
 fn after_change(call: &Call, head: &Head, is_done: bool) {
     // A change that has failed may have been made in part.
     call.context.access.users.clear_caches();
-    let user = call.user().unwrap_or("ANONYMOUS");
+    let user = call.user().unwrap_or(ANONYMOUS);
     let address = call.sender.address;
     let result = if is_done { "done" } else { "failed" };
     info!(target: "klamm_console", "{} {} by {user} from {address}: {result}", head.method.name(), head.path);

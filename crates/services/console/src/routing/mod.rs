@@ -6,6 +6,7 @@
 //! - `call`: what a handler may use; `peer`: asks the console of another node; `streams`: events and downloads
 //! - `openapi`: the description of all routes
 
+mod audit;
 mod call;
 mod dispatch;
 mod input;

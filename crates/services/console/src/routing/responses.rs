@@ -21,7 +21,11 @@ fn not_serialized(error: serde_json::Error) -> Fault {
 
 /// Has no `WWW-Authenticate`, for which browsers would show their own dialog.
 pub fn of_fault(fault: &Fault) -> Response {
-    let status = match fault.kind {
+    Response::new(status_of(fault), JSON, text(fault).unwrap_or_default())
+}
+
+pub fn status_of(fault: &Fault) -> Status {
+    match fault.kind {
         FaultKind::Invalid => Status::BadRequest,
         FaultKind::Unauthenticated => Status::Unauthorized,
         FaultKind::Forbidden => Status::Forbidden,
@@ -29,8 +33,7 @@ pub fn of_fault(fault: &Fault) -> Response {
         FaultKind::Conflict => Status::Conflict,
         FaultKind::Unsupported => Status::NotImplemented,
         FaultKind::Unavailable => Status::ServiceUnavailable,
-    };
-    Response::new(status, JSON, text(fault).unwrap_or_default())
+    }
 }
 
 /// The fault for a handler that has panicked.

@@ -30,11 +30,14 @@ pub struct Route<H> {
 /// A handler without its types. `C` says who calls it.
 pub type Handle<C> = Box<dyn Fn(C, Value, Mode) -> Pending>;
 
+/// This also decides what the audit log records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// Needs no login.
     Public,
     Question,
+    /// A question whose response has records. So do the last two kinds.
+    Records,
     Change,
     Events,
     Download,

@@ -51,6 +51,19 @@ impl Routes {
         self.add(Method::Get, path, summary, Kind::Question, types::<I, O>(), Handler::OfUser(handle));
     }
 
+    /// Adds a question whose response has records.
+    pub fn records<I: In, O: Out>(
+        &mut self,
+        path: &'static str,
+        summary: &'static str,
+        handler: impl AsyncFn(Call, I) -> Result<O> + Copy + 'static,
+    ) {
+        self.get(path, summary, handler);
+        if let Some(added) = self.0.last_mut() {
+            added.kind = Kind::Records;
+        }
+    }
+
     /// Adds a change, which `?dry_run=true` only tries.
     pub fn change<C: Change + In>(&mut self, method: Method, path: &'static str, summary: &'static str)
     where

@@ -61,6 +61,7 @@ pub enum Operation {
 }
 
 impl Action {
+    /// This also decides what the audit log records, so it has no default.
     pub fn operation(&self) -> Operation {
         match self {
             Action::Register(_) => Operation::Write,
@@ -69,7 +70,25 @@ impl Action {
             Action::UpdateConfig(_) | Action::DeleteConfig | Action::SetMode(_) | Action::DeleteMode => {
                 Operation::AlterConfig
             }
-            _ => Operation::Read,
+            Action::Root
+            | Action::ClusterId
+            | Action::ServerVersion
+            | Action::WriterIsAvailable
+            | Action::Types
+            | Action::Contexts
+            | Action::Schemas
+            | Action::SchemaOfId(..)
+            | Action::SubjectsOfId(_)
+            | Action::VersionsOfId(_)
+            | Action::SchemaOfGuid(_)
+            | Action::IdsOfGuid(_)
+            | Action::Subjects
+            | Action::Versions
+            | Action::Version(..)
+            | Action::ReferencedBy(_)
+            | Action::LatestWithMetadata
+            | Action::Lookup(_)
+            | Action::Check(..) => Operation::Read,
         }
     }
 

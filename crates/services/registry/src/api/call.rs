@@ -56,6 +56,11 @@ impl Call {
         Some(self.route.scope.as_str()).filter(|scope| !name::is_context(scope))
     }
 
+    /// Whether a deletion is for ever.
+    pub fn is_permanent(&self) -> bool {
+        self.query.flag("permanent")
+    }
+
     /// A parameter that names a subject or the start of one, with the prefix of the context in the path.
     pub(super) fn subject_in(&self, parameter: &str, default: &str) -> String {
         let text = self.query.get(parameter).unwrap_or(default);

@@ -17,8 +17,8 @@ use crate::subjects::{Level, State};
 /// Maximum number of decisions that parse schemas at the same time.
 const SLOW_MAX: usize = 2;
 
-/// A request that its sender is allowed to make.
-pub struct Allowed {
+/// A request, and the rights of its sender.
+pub struct Asked {
     pub call: Call,
     pub rights: Rights,
 }
@@ -38,18 +38,18 @@ impl Decider {
     }
 
     /// Slow decisions run on other threads, so that heartbeats and other requests continue.
-    pub async fn decide(&self, allowed: &Arc<Allowed>) -> Decision {
+    pub async fn decide(&self, asked: &Arc<Asked>) -> Decision {
         let cluster_id = self.cluster_id.get().cloned().unwrap_or_default();
-        if !allowed.call.is_slow() {
-            return decide(&*self.store.state().await, allowed, &self.settings, &cluster_id);
+        if !asked.call.is_slow() {
+            return decide(&*self.store.state().await, asked, &self.settings, &cluster_id);
         }
         let permit = self.slow.clone().acquire_owned().await;
         let state = self.store.state().await;
-        let allowed = allowed.clone();
+        let asked = asked.clone();
         let settings = self.settings.clone();
         let decided = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            decide(&state, &allowed, &settings, &cluster_id)
+            decide(&state, &asked, &settings, &cluster_id)
         });
         decided.await.unwrap_or_else(|_| Decision {
             records: Vec::new(),
@@ -59,7 +59,7 @@ impl Decider {
     }
 }
 
-fn decide(state: &State, allowed: &Allowed, settings: &RegistrySettings, cluster_id: &str) -> Decision {
+fn decide(state: &State, asked: &Asked, settings: &RegistrySettings, cluster_id: &str) -> Decision {
     let context = Context {
         schema_bytes_max: settings.schema_bytes_max,
         default_level: Level::from_name(&settings.compatibility_level).unwrap_or_default(),
@@ -67,8 +67,8 @@ fn decide(state: &State, allowed: &Allowed, settings: &RegistrySettings, cluster
         cluster_id,
         group_id: &settings.group_id,
         allows: &|operation, subject| {
-            rights::check(&allowed.rights, operation, Some(subject).filter(|it| !it.is_empty())).is_ok()
+            rights::check(&asked.rights, operation, Some(subject).filter(|it| !it.is_empty())).is_ok()
         },
     };
-    api::decide(state, &allowed.call, &context)
+    api::decide(state, &asked.call, &context)
 }

@@ -11,11 +11,13 @@
 //! Any member of the group can name itself as the writer. A registry that checks its clients therefore forwards only to
 //! trusted writers, and writes itself while the writer is a node of Klamm.
 //!
-//! - `decider`: runs decisions; `forward`: requests to the writer
+//! - `decider`: runs decisions; `forward`: requests to the writer; `audit`: the events of the audit log
 
+mod audit;
 mod decider;
 mod forward;
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -33,7 +35,8 @@ use crate::election::{Election, Identity, Writer};
 use crate::rights;
 use crate::store::{Store, StoreFault};
 use crate::subjects::fault::not_permitted;
-use decider::Allowed;
+use audit::Audited;
+use decider::Asked;
 pub use decider::Decider;
 pub use forward::Forwarder;
 use forward::{FORWARDED, Failure, NOT_WRITER};
@@ -61,18 +64,27 @@ enum Attempt {
 
 impl Service {
     pub async fn respond(&self, request: &Request) -> Response {
-        let allowed = match self.allowed(request).await {
-            Ok(allowed) => Arc::new(allowed),
+        let asked = match self.identify(request).await {
+            Ok(asked) => Arc::new(asked),
             Err(response) => return response,
         };
+        let audited = Audited::begin(&self.access, request, &asked);
+        let is_unchanged = Cell::new(true);
         let answer = async {
+            let Asked { call, rights } = &*asked;
+            if let Err(text) = rights::check(rights, call.operation(), call.subject()) {
+                info!("denied a request from {}: {text}", rights.address);
+                return Ok(Fault::forbidden(text).response());
+            }
             self.store.loaded(self.settings.timeout).await?;
-            match allowed.call.is_write() {
-                true => self.change(request, &allowed).await,
-                false => self.read(request, &allowed).await,
+            match asked.call.is_write() {
+                true => self.change(request, &asked, &is_unchanged).await,
+                false => self.read(request, &asked).await,
             }
         };
-        answer.await.unwrap_or_else(|fault| self.fault(&fault).response())
+        let response = answer.await.unwrap_or_else(|fault| self.fault(&fault).response());
+        audited.finish(&self.access, &response, is_unchanged.get());
+        response
     }
 
     /// The subjects that have a schema with this id, after all acknowledged changes.
@@ -87,45 +99,49 @@ impl Service {
         self.store.repair(|| self.election.is_writer() || is_fenced()).await
     }
 
-    async fn allowed(&self, request: &Request) -> Result<Allowed, Response> {
+    async fn identify(&self, request: &Request) -> Result<Asked, Response> {
         if klamm_http::is_cross_site_change(&request.head) {
             return Err(Fault::forbidden("Pages of other origins cannot send this request").response());
         }
         let rights = self.access.rights(request, self.settings.timeout).await?;
-        let call = Call::parse(request)?;
-        rights::check(&rights, call.operation(), call.subject()).map_err(|text| {
-            info!("denied a request from {}: {text}", rights.address);
-            Fault::forbidden(text).response()
-        })?;
-        Ok(Allowed { call, rights })
+        Ok(Asked { call: Call::parse(request)?, rights })
     }
 
-    async fn read(&self, request: &Request, allowed: &Arc<Allowed>) -> Result<Response, StoreFault> {
+    async fn read(&self, request: &Request, asked: &Arc<Asked>) -> Result<Response, StoreFault> {
         let is_by_id =
             request.head.path.strip_prefix("/schemas/ids/").is_some_and(|rest| !rest.contains('/'));
         let is_fresh = !is_by_id && self.catch_up_quickly().await;
-        let response = self.decider.decide(allowed).await.response;
+        let response = self.decider.decide(asked).await.response;
         if is_fresh || response.status != Status::NotFound {
             return Ok(response);
         }
         self.store.catch_up(self.settings.timeout).await?;
-        Ok(self.decider.decide(allowed).await.response)
+        Ok(self.decider.decide(asked).await.response)
     }
 
-    async fn change(&self, request: &Request, allowed: &Arc<Allowed>) -> Result<Response, StoreFault> {
+    /// Clears `is_unchanged` as soon as any attempt may write records.
+    async fn change(
+        &self,
+        request: &Request,
+        asked: &Arc<Asked>,
+        is_unchanged: &Cell<bool>,
+    ) -> Result<Response, StoreFault> {
         let deadline = Instant::now() + self.settings.timeout;
         let mut last = None;
         loop {
             let is_writer = self.may_write();
             if (!is_writer || self.store.fault().is_some())
-                && !allowed.call.asks_for_writer()
-                && let Some(response) = self.without_writer(allowed).await
+                && !asked.call.asks_for_writer()
+                && let Some(response) = self.without_writer(asked).await
             {
                 return Ok(response);
             }
             let attempt = match is_writer {
-                true => self.write(allowed).await?,
-                false => self.pass_on(request, deadline).await,
+                true => self.write(asked, is_unchanged).await?,
+                false => {
+                    is_unchanged.set(false);
+                    self.pass_on(request, deadline).await
+                }
             };
             match attempt {
                 Attempt::Done(response) => return Ok(response),
@@ -141,10 +157,10 @@ impl Service {
 
     /// The response to a change that needs no records. Serializers register their schema at every start, also while there
     /// is no writer. Rights are checked here too, since another product has none.
-    async fn without_writer(&self, allowed: &Arc<Allowed>) -> Option<Response> {
+    async fn without_writer(&self, asked: &Arc<Asked>) -> Option<Response> {
         let is_fresh = self.catch_up_quickly().await;
-        let Decision { records, response } = self.decider.decide(allowed).await;
-        let is_known = allowed.call.operation() == Operation::Write && response.status == Status::Ok;
+        let Decision { records, response } = self.decider.decide(asked).await;
+        let is_known = asked.call.operation() == Operation::Write && response.status == Status::Ok;
         (records.is_empty() && (is_fresh || is_known || response.status == Status::Forbidden))
             .then_some(response)
     }
@@ -158,9 +174,10 @@ impl Service {
         self.store.fault().is_none() && self.store.catch_up(FRESH_WAIT).await.is_ok()
     }
 
-    async fn write(&self, allowed: &Arc<Allowed>) -> Result<Attempt, StoreFault> {
+    async fn write(&self, asked: &Arc<Asked>, is_unchanged: &Cell<bool>) -> Result<Attempt, StoreFault> {
         let decide = async || {
-            let Decision { records, response } = self.decider.decide(allowed).await;
+            let Decision { records, response } = self.decider.decide(asked).await;
+            is_unchanged.set(is_unchanged.get() && records.is_empty());
             (records, response)
         };
         let written = self.store.write(decide, || self.may_write()).await?;

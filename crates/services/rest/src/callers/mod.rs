@@ -57,6 +57,7 @@ impl Callers {
         let allows_anonymous = options.mechanisms.is_empty();
         let access = AccessOptions {
             mechanisms: options.mechanisms.clone(),
+            audit: options.audit.clone(),
             allows_anonymous,
             needs_certificates: false,
             // The brokers apply them.
@@ -71,14 +72,19 @@ impl Callers {
         };
         let cluster = Cluster::new(ClusterOptions::new(vec![options.broker.clone()]));
         Callers {
-            access: Access::new(Service { title: TITLE, noun: TITLE, refuse }, access, cluster),
+            access: Access::new(
+                Service { title: TITLE, noun: TITLE, audited_as: klamm_audit::Service::Rest, refuse },
+                access,
+                cluster,
+            ),
             mechanisms: options.mechanisms.clone(),
             present: RefCell::default(),
             admission: Mutex::default(),
         }
     }
 
-    pub async fn of(&self, request: &Request, context: &Context) -> Result<Rc<Caller>> {
+    /// Also returns the name of the user.
+    pub async fn of(&self, request: &Request, context: &Context) -> Result<(Rc<Caller>, String)> {
         let rights = self.access.rights(request, Duration::ZERO).await.map_err(|refusal| {
             let is_refused = refusal.status == Status::Unauthorized;
             let kind = if is_refused { Kind::Unauthenticated } else { Kind::Unavailable };
@@ -90,13 +96,17 @@ impl Callers {
         };
         let key = credentials.as_ref().map(Credentials::digest);
         if let Some(caller) = self.checked_recently(key, rights.address) {
-            return Ok(caller);
+            return Ok((caller, rights.user));
         }
         let _turn = self.admission.lock().await;
         if let Some(caller) = self.checked_recently(key, rights.address) {
-            return Ok(caller);
+            return Ok((caller, rights.user));
         }
-        check_host(&context.options, rights.user, rights.address).await?;
+        if let Err(fault) = check_host(&context.options, rights.user.clone(), rights.address).await {
+            let client = self.access.client(&rights.user, request);
+            self.access.audit().failed_login(&client, "", &fault.message);
+            return Err(fault);
+        }
         let earlier = self.present.borrow().get(&key).map(|present| present.caller.clone());
         let caller = match (earlier, credentials) {
             (Some(caller), _) => caller,
@@ -107,7 +117,7 @@ impl Callers {
             }
         };
         self.admit(key, &caller, rights.address, context.callers_max());
-        Ok(caller)
+        Ok((caller, rights.user))
     }
 
     fn checked_recently(&self, key: Key, address: IpAddr) -> Option<Rc<Caller>> {

@@ -306,7 +306,7 @@ fn write_directory(
 }
 
 fn create_dir(disk: &dyn Disk, dir: &Path) -> Result<(), DiskFault> {
-    disk.create_dir(dir).map_err(|source| DiskFault::new(DiskOp::CreateDir, dir, source))
+    disk.create_private_dir(dir).map_err(|source| DiskFault::new(DiskOp::CreateDir, dir, source))
 }
 
 /// The file has a temporary name until it is complete, synced and read-only.

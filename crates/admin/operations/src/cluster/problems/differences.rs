@@ -83,6 +83,9 @@ fn settings(controller: &NodeHealth, nodes: &[NodeHealth]) -> Vec<Problem> {
         }
     }
     let problems = differing.into_iter().map(|((name, own, applied), nodes)| {
+        if name == "klamm.audit.log" {
+            return without_audit_log(controller.node_id, &nodes);
+        }
         let is_weakened = match name.as_str() {
             "default.replication.factor" => applied.parse::<i32>().ok() < own.parse().ok(),
             "unclean.leader.election.enable" => applied == "true",
@@ -102,4 +105,15 @@ fn settings(controller: &NodeHealth, nodes: &[NodeHealth]) -> Vec<Problem> {
         severity.problem("settings_differ", title, evidence, action).caused_by([controller.node_id])
     });
     problems.collect()
+}
+
+fn without_audit_log(controller: i32, auditing: &[i32]) -> Problem {
+    let title = "The active controller has no audit log".to_owned();
+    let evidence = format!(
+        "klamm.audit.log is set on {}, but not on node {controller}. Only that node records changes of topics, ACLs, users \
+         and settings.",
+        numbered("node", auditing)
+    );
+    let action = "Set klamm.audit.log on all brokers and controllers.";
+    Warning.problem("settings_differ", title, evidence, action).caused_by([controller])
 }

@@ -9,7 +9,7 @@ pub mod describe_delegation_token;
 pub mod describe_user_scram_credentials;
 pub mod expire_delegation_token;
 pub mod renew_delegation_token;
-mod token_requests;
+pub mod token_requests;
 
 use klamm_base::ErrorCode;
 use klamm_metadata::ApiError;

@@ -378,6 +378,7 @@ impl<'a> Appending<'a> {
         if target.is_internal && self.context.client_id.as_deref() != Some(ADMIN_CLIENT_ID) {
             return Err(ErrorCode::InvalidTopicException);
         }
+        self.replicas.common.audit_write(self.context, target.id.topic_id, &target.topic);
         self.replicas.isolation.check(self.context, target.id).map(|()| target)
     }
 

@@ -144,6 +144,7 @@ mod tests {
             correlation_id: 0,
             client_id: Some(client_id.to_owned()),
             now: Now { mono: NOW.mono.plus_ms(ms), ..NOW },
+            change: Default::default(),
         }
     }
 

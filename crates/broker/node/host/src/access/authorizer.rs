@@ -68,23 +68,32 @@ pub trait Authorizer: Send + Sync {
 
     /// Logs that a request was denied something that it has asked for.
     fn log_denial(&self, _context: &RequestContext, _operation: Operation, _resource: Resource<'_>) {}
+
+    /// Logs that a request was allowed something, if the level of the authorizer's logger asks for that.
+    fn log_grant(&self, _context: &RequestContext, _operation: Operation, _resource: Resource<'_>) {}
 }
 
 /// The rights of one client.
 #[derive(Clone, Copy)]
 pub struct AuthorizationContext<'a> {
     checked: Option<(&'a dyn Authorizer, &'a Connection)>,
-    /// The request for which denials are logged.
+    /// The request for which decisions are logged.
     logged: Option<&'a RequestContext>,
+    /// Whether denials are left out of the logs.
+    is_quiet: bool,
 }
 
 impl<'a> AuthorizationContext<'a> {
     /// Every right, as without an authorizer.
-    pub const ALL: AuthorizationContext<'static> = AuthorizationContext { checked: None, logged: None };
+    pub const ALL: AuthorizationContext<'static> =
+        AuthorizationContext { checked: None, logged: None, is_quiet: false };
 
     /// Rights whose denials are not logged.
     pub fn new(authorizer: Option<&'a dyn Authorizer>, client: &'a Connection) -> AuthorizationContext<'a> {
-        AuthorizationContext { checked: authorizer.map(|authorizer| (authorizer, client)), logged: None }
+        AuthorizationContext {
+            checked: authorizer.map(|authorizer| (authorizer, client)),
+            ..AuthorizationContext::ALL
+        }
     }
 
     /// The same rights, whose denials are logged.
@@ -92,10 +101,10 @@ impl<'a> AuthorizationContext<'a> {
         AuthorizationContext { logged: Some(request), ..self }
     }
 
-    /// The same rights without a log, for checks that only filter a response, or that another check follows (Kafka:
+    /// The same rights without a log of denials, for checks that only filter a response, or that another check follows (Kafka:
     /// `logIfDenied`).
     pub fn quiet(self) -> AuthorizationContext<'a> {
-        AuthorizationContext { logged: None, ..self }
+        AuthorizationContext { is_quiet: true, ..self }
     }
 
     /// Whether there is no authorizer.
@@ -106,8 +115,10 @@ impl<'a> AuthorizationContext<'a> {
     pub fn allow(self, operation: Operation, resource: Resource<'_>) -> bool {
         let Some((authorizer, client)) = self.checked else { return true };
         let is_allowed = authorizer.authorize(client, operation, resource);
-        if !is_allowed && let Some(request) = self.logged {
-            authorizer.log_denial(request, operation, resource);
+        match self.logged {
+            Some(request) if is_allowed => authorizer.log_grant(request, operation, resource),
+            Some(request) if !self.is_quiet => authorizer.log_denial(request, operation, resource),
+            _ => {}
         }
         is_allowed
     }
@@ -133,8 +144,8 @@ impl<'a> AuthorizationContext<'a> {
 
     /// The operations that the client may do with a resource, as bits (KIP-430).
     pub fn operations(self, resource: Resource<'_>) -> i32 {
-        let allowed =
-            supported(resource.resource_type()).iter().filter(|&&o| self.quiet().allow(o, resource));
+        let unlogged = AuthorizationContext { logged: None, ..self };
+        let allowed = supported(resource.resource_type()).iter().filter(|&&o| unlogged.allow(o, resource));
         allowed.fold(0, |bits, &operation| bits | 1 << operation as i32)
     }
 

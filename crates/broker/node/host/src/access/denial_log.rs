@@ -22,14 +22,33 @@ const ALL_MAX: usize = 200;
 /// Maximum length of a resource's name in a line, in bytes. No topic has a longer one.
 const NAME_MAX: usize = 255;
 
-/// One denied operation.
-pub struct Denial<'a> {
+/// What the authorizer has decided about one operation.
+pub struct Decision<'a> {
     pub client: Requester<'a>,
     pub request: ApiKey,
     pub operation: Operation,
     pub resource: Resource<'a>,
     /// `None` while the ACLs are not loaded.
     pub rule: Option<Rule<'a>>,
+}
+
+impl Decision<'_> {
+    /// The line of Kafka's authorizer log; `None` without a rule.
+    pub fn line(&self) -> Option<String> {
+        let Decision { client, request, operation, resource, rule } = *self;
+        let rule = rule?;
+        let name = resource.name();
+        Some(format!(
+            "Principal = {} is {} operation = {} from host = {} on resource = {}:LITERAL:{} for request = {request} with \
+             resourceRefCount = 1 based on rule {rule}",
+            client.principal,
+            if rule.allows() { "Allowed" } else { "Denied" },
+            operation.name(),
+            host_address(client.address),
+            resource.resource_type().title(),
+            &name[..name.floor_char_boundary(NAME_MAX)],
+        ))
+    }
 }
 
 /// Limits the lines about denied requests in the authorizer log.
@@ -52,23 +71,15 @@ impl DenialLog {
         DenialLog { events, period: Mutex::default() }
     }
 
-    pub fn add(&self, denial: &Denial<'_>, now: Mono) {
-        let Denial { client, request, operation, resource, rule } = *denial;
+    pub fn add(&self, denial: &Decision<'_>, now: Mono) {
+        let Decision { client, request, operation, resource, rule } = *denial;
         let of_client = hash((client.principal, client.address));
         if !self.admit(of_client, hash((request, operation, resource)), now) {
             return;
         }
         let host = host_address(client.address);
-        if let Some(rule) = rule {
-            let name = resource.name();
-            self.events.add(AuthorizerEvent::Denied(format!(
-                "Principal = {} is Denied operation = {} from host = {host} on resource = {}:LITERAL:{} for request = \
-                 {request} with resourceRefCount = 1 based on rule {rule}",
-                client.principal,
-                operation.name(),
-                resource.resource_type().title(),
-                &name[..name.floor_char_boundary(NAME_MAX)],
-            )));
+        if let Some(line) = denial.line() {
+            self.events.add(AuthorizerEvent::Denied(line));
         }
         if operation == Operation::ClusterAction {
             let principal = client.principal.to_owned();
@@ -121,7 +132,7 @@ mod tests {
         let deny = |principal: &str, topic: &str, now| {
             let client = Requester { principal, address: Ipv4Addr::LOCALHOST.into() };
             let (request, operation, resource) = (ApiKey::Produce, Operation::Write, Resource::Topic(topic));
-            log.add(&Denial { client, request, operation, resource, rule: Some(Rule::DefaultDeny) }, now);
+            log.add(&Decision { client, request, operation, resource, rule: Some(Rule::DefaultDeny) }, now);
         };
         (0..1000).for_each(|number| deny("User:a", &format!("t{number}"), Mono(5)));
         assert_eq!(events.take().len(), OF_CLIENT_MAX);

@@ -6,13 +6,16 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use klamm_audit::{Activity, Audit};
+use klamm_base::ErrorCode;
 use klamm_base::owned::RwLock;
 use klamm_config::authorization::AuthorizationSettings;
 use klamm_security::acl::{AclIndex, Policy, Requester, Rule};
 
-use super::authorizer::{Authorizer, Operation, Resource, ResourceType};
-use super::denial_log::{Denial, DenialLog};
-use crate::events::EventLog;
+use super::authorizer::{Authorizer, Denied, Operation, Resource, ResourceType};
+use super::denial_log::{Decision, DenialLog};
+use crate::events::{AuthorizerEvent, EventLog};
+use crate::loggers::Loggers;
 use crate::request::{Connection, RequestContext};
 
 /// Decides requests by the ACLs in the metadata.
@@ -23,16 +26,27 @@ pub struct StandardAuthorizer {
     acls: RwLock<Option<Arc<AclIndex>>>,
     is_ready: AtomicBool,
     denials: DenialLog,
+    events: Arc<EventLog>,
+    loggers: Arc<Loggers>,
+    audit: Audit,
 }
 
 impl StandardAuthorizer {
-    pub fn new(settings: &AuthorizationSettings, events: Arc<EventLog>) -> StandardAuthorizer {
+    pub fn new(
+        settings: &AuthorizationSettings,
+        events: Arc<EventLog>,
+        loggers: Arc<Loggers>,
+        audit: Audit,
+    ) -> StandardAuthorizer {
         StandardAuthorizer {
             policy: Policy::new(settings),
             early_start_listeners: settings.early_start_listeners.clone(),
             acls: RwLock::new(None),
             is_ready: AtomicBool::new(false),
-            denials: DenialLog::new(events),
+            denials: DenialLog::new(events.clone()),
+            events,
+            loggers,
+            audit,
         }
     }
 
@@ -101,10 +115,49 @@ impl Authorizer for StandardAuthorizer {
             let rule = self.rule(acls.as_deref(), &context.connection, client, operation, resource);
             // The ACLs may have changed since the decision.
             let rule = rule.map(|rule| if rule.allows() { Rule::DefaultDeny } else { rule });
-            let denial = Denial { client, request: context.api_key, operation, resource, rule };
+            let denial = Decision { client, request: context.api_key, operation, resource, rule };
             self.denials.add(&denial, context.now.mono);
         });
+        // The event of a change has its denials as results.
+        if self.audit.is_on() && acls.is_some() && context.change.get().is_none() {
+            audit_denial(&self.audit, context, operation, resource);
+        }
     }
+
+    fn log_grant(&self, context: &RequestContext, operation: Operation, resource: Resource<'_>) {
+        if !self.loggers.logs_grants() {
+            return;
+        }
+        let acls = self.acls.read().clone();
+        let line = with_requester(&context.connection, |client| {
+            let rule = self.rule(acls.as_deref(), &context.connection, client, operation, resource);
+            // The ACLs may have changed since the decision.
+            let rule = rule.filter(|rule| rule.allows());
+            Decision { client, request: context.api_key, operation, resource, rule }.line()
+        });
+        line.into_iter().for_each(|line| self.events.add(AuthorizerEvent::Allowed(line)));
+    }
+}
+
+fn audit_denial(audit: &Audit, context: &RequestContext, operation: Operation, resource: Resource<'_>) {
+    let kind = match resource {
+        Resource::Topic(_) => "topic",
+        Resource::Group(_) => "group",
+        Resource::Cluster => "cluster",
+        Resource::TransactionalId(_) => "transactional_id",
+        Resource::DelegationToken(_) => "token",
+        Resource::User(_) => "user",
+    };
+    let activity = match operation {
+        Operation::Read | Operation::Describe | Operation::DescribeConfigs => Activity::Read,
+        Operation::Write | Operation::Alter | Operation::AlterConfigs => Activity::Update,
+        Operation::Create => Activity::Create,
+        Operation::Delete => Activity::Delete,
+        _ => Activity::Other,
+    };
+    let denied = klamm_audit::Resource::new(kind, resource.name()).with("right", operation.name());
+    let error = ErrorCode::from(Denied::Resource(resource.resource_type()));
+    audit.denial(context.audit_event(activity, vec![denied]), error.name());
 }
 
 fn with_requester<T>(client: &Connection, decide: impl FnOnce(Requester<'_>) -> T) -> T {

@@ -11,7 +11,7 @@ use klamm_log::FileSlice;
 use klamm_metadata::ApiError;
 use klamm_wire::{ApiKey, ResponseHeader};
 
-use super::Authorization;
+use super::{Authorization, Describe};
 use crate::Common;
 use crate::access::authorizer::{Operation, Resource};
 use crate::api::Usage;
@@ -83,6 +83,8 @@ pub struct Call<'a> {
     pub common: &'a Common,
     pub context: &'a RequestContext,
     authorization: Authorization,
+    /// Set if the request may be a change, and the audit log is on.
+    description: Option<&'static dyn Describe>,
     /// `None` if the request uses no quota.
     pub usage: Option<&'a Usage<'a>>,
     body: Reader,
@@ -95,6 +97,7 @@ impl<'a> Call<'a> {
         common: &'a Common,
         context: &'a RequestContext,
         authorization: Authorization,
+        description: Option<&'static dyn Describe>,
         body: Reader,
         usage: Option<&'a Usage<'a>>,
     ) -> Call<'a> {
@@ -102,6 +105,7 @@ impl<'a> Call<'a> {
             common,
             context,
             authorization,
+            description,
             usage,
             body,
             held: common.request_memory_of(&context.connection).begin(),
@@ -116,7 +120,13 @@ impl<'a> Call<'a> {
         let needed = budget - self.body.budget();
         // Releases the frame; the message refers to the parts that it needs.
         self.body = Reader::new(Bytes::new());
-        if self.held.take(needed) { Ok(message) } else { Err(Undecoded::TooMuchMemory { needed }) }
+        if !self.held.take(needed) {
+            return Err(Undecoded::TooMuchMemory { needed });
+        }
+        if let Some(change) = self.description.and_then(|it| it.begin(&message, self.common, self.context)) {
+            self.context.change.get_or_init(|| Arc::new(change));
+        }
+        Ok(message)
     }
 
     /// Decodes a message together with its memory charge, for handlers that may wait for long: they drop both before.
@@ -154,6 +164,9 @@ impl<'a> Call<'a> {
         let key = self.context.api_key;
         let max = self.common.access.response_max;
         let mut response = response.into();
+        if let Some(change) = self.context.change.get() {
+            change.finish(Some(&response.message));
+        }
         let throttle_ms = self.usage.map_or(0, Usage::throttle_ms);
         if throttle_ms > 0
             && throttle_field(M::SCHEMA, api_version).is_some()

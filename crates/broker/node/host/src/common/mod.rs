@@ -6,6 +6,7 @@ mod refused_nodes;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use klamm_audit::{Activity, Audit};
 use klamm_base::{ErrorCode, Now, Uuid};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::feature::SHARE_VERSION;
@@ -85,6 +86,7 @@ pub struct Host {
     pub clock: Arc<dyn WallClock>,
     pub rng: SharedRng,
     pub events: Arc<EventLog>,
+    pub audit: Audit,
     pub health: Arc<Health>,
     pub loggers: Arc<Loggers>,
     /// Has threads of its own.
@@ -181,6 +183,32 @@ impl Common {
     pub fn rights_of<'a>(&'a self, connection: &'a Connection) -> AuthorizationContext<'a> {
         let authorizer = self.access.authorizer.get().filter(|_| !connection.is_own);
         AuthorizationContext::new(authorizer.map(|authorizer| &**authorizer), connection)
+    }
+
+    /// Tells the audit log that a client reads a topic.
+    #[inline]
+    pub fn audit_read(&self, context: &RequestContext, topic_id: Uuid, name: &str) {
+        if self.host.audit.has_topics() {
+            self.audit_access(context, Activity::Read, topic_id, name);
+        }
+    }
+
+    /// Tells the audit log that a client writes to a topic.
+    #[inline]
+    pub fn audit_write(&self, context: &RequestContext, topic_id: Uuid, name: &str) {
+        if self.host.audit.has_topics() {
+            self.audit_access(context, Activity::Update, topic_id, name);
+        }
+    }
+
+    fn audit_access(&self, context: &RequestContext, activity: Activity, topic_id: Uuid, name: &str) {
+        let connection = &context.connection;
+        let is_first = connection.used_topics.lock().insert(topic_id, activity, context.now.wall_ms);
+        if is_first && !connection.is_own && self.host.audit.covers(name) {
+            let mut topic = klamm_audit::Resource::new("topic", name);
+            topic.id = Some(topic_id.to_string());
+            self.host.audit.access(context.audit_event(activity, vec![topic]));
+        }
     }
 
     /// The memory that the decoded requests of a connection count against.

@@ -7,12 +7,15 @@ use klamm_wire::ApiKey;
 
 use super::line::Severity;
 use crate::fault::NODE_REMEDY;
+use crate::loggers::AUTHORIZER;
 
 /// An event of the authorizer that the host logs.
 #[derive(Clone, Debug)]
 pub enum AuthorizerEvent {
     /// A client was denied an operation: the line of Kafka's authorizer log.
     Denied(String),
+    /// The same for an allowed operation.
+    Allowed(String),
     /// Number of denials that were repeated or above the limit of lines.
     Omitted { count: u64, seconds: i64 },
     /// A client was denied a request that only nodes send.
@@ -31,6 +34,7 @@ impl AuthorizerEvent {
 
     pub fn severity(&self) -> Severity {
         match self {
+            AuthorizerEvent::Allowed(_) => Severity::Debug,
             AuthorizerEvent::Denied(_) | AuthorizerEvent::Omitted { .. } => Severity::Info,
             AuthorizerEvent::NodeDenied { .. } => Severity::Warn,
             AuthorizerEvent::OwnRequestDenied { .. } => Severity::Error,
@@ -41,7 +45,7 @@ impl AuthorizerEvent {
     pub fn logger(&self) -> &'static str {
         match self {
             AuthorizerEvent::OwnRequestDenied { .. } => "kafka.server.KafkaRaftServer",
-            _ => "kafka.authorizer.logger",
+            _ => AUTHORIZER,
         }
     }
 }
@@ -49,7 +53,7 @@ impl AuthorizerEvent {
 impl fmt::Display for AuthorizerEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            AuthorizerEvent::Denied(line) => f.write_str(line),
+            AuthorizerEvent::Denied(line) | AuthorizerEvent::Allowed(line) => f.write_str(line),
             AuthorizerEvent::Omitted { count, seconds } => {
                 write!(f, "{count} more denials in {seconds} s were not logged")
             }

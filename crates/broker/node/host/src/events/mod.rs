@@ -149,7 +149,9 @@ impl EventLog {
     pub fn add(&self, event: impl Into<LogEvent>) {
         let event = event.into();
         let mut state = self.state.lock();
-        if state.waiting.len() >= WAITING_MAX {
+        // Each request can cause lines for debugging, which must leave room for the others.
+        let most = if event.severity() == Severity::Debug { WAITING_MAX / 2 } else { WAITING_MAX };
+        if state.waiting.len() >= most {
             return;
         }
         if event.is_repeated()

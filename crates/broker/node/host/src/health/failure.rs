@@ -25,10 +25,11 @@ pub enum Function {
     Certificates,
     Settings,
     TopicSettings,
+    Audit,
 }
 
 impl Function {
-    pub const ALL: [Function; 15] = [
+    pub const ALL: [Function; 16] = [
         Function::Controller,
         Function::Admission,
         Function::Replication,
@@ -44,6 +45,7 @@ impl Function {
         Function::Certificates,
         Function::Settings,
         Function::TopicSettings,
+        Function::Audit,
     ];
 
     /// The name in metrics, log lines and the codes of problems.
@@ -73,6 +75,7 @@ impl Function {
             Function::Certificates => ("certificates", "A certificate or key needs attention"),
             Function::Settings => ("settings", "A setting has no effect"),
             Function::TopicSettings => ("topic_settings", "A topic is less safe than its settings say"),
+            Function::Audit => ("audit", "The audit log is incomplete"),
         }
     }
 }

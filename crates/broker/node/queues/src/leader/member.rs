@@ -102,6 +102,7 @@ impl<'a> Member<'a> {
         let topic = image.topics.by_id(id.topic_id).ok_or(ErrorCode::UnknownTopicId)?;
         self.queues.common.rights(self.context).check(Operation::Read, Resource::Topic(&topic.name))?;
         topic.partition(id.partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        self.queues.common.audit_read(self.context, id.topic_id, &topic.name);
         Ok(self.share_key(id))
     }
 

@@ -12,11 +12,14 @@
 //!
 //! A topic with the field of `klamm restore` also needs Alter on the cluster.
 
-use klamm_base::ErrorCode;
+use klamm_audit::Activity;
+use klamm_base::{ErrorCode, Uuid};
+use klamm_metadata::image::ConfigResourceType;
 use klamm_metadata::{ApiError, TopicRights};
+use klamm_node_host::access::audited_change::settings;
 use klamm_node_host::access::authorizer::{Operation, Resource, ResourceType};
 use klamm_node_host::api::mutations::Mutations;
-use klamm_node_host::api::{Api, Authorization, Cost, Listeners, Owner, handler};
+use klamm_node_host::api::{Api, Authorization, Cost, Description, Listeners, Owner, handler};
 use klamm_node_host::request::RequestContext;
 use klamm_wire::create_topics::CreatableTopicResult;
 use klamm_wire::{ApiKey, CreateTopicsRequest, CreateTopicsResponse};
@@ -36,6 +39,36 @@ pub static API: Api<MetadataManager> = Api {
     ]),
     cost: Cost::Cluster,
     handler: handler!(metadata, |context, request| handle(metadata, context, request).await),
+};
+
+/// The other descriptions are in `klamm_node`. This one also serves the automatic creation of topics.
+pub static AUDIT: Description<CreateTopicsRequest> = Description {
+    activity: Activity::Create,
+    resources: |request, _, _, resources| {
+        for topic in request.topics.iter().filter(|_| !request.validate_only) {
+            let configs = topic.configs.iter().map(|config| (&*config.name, config.value.as_deref()));
+            let replicas = Vec::from_iter(topic.assignments.iter().map(|it| it.broker_ids.clone()));
+            let resource = klamm_audit::Resource::new("topic", &topic.name)
+                .with("partitions", topic.num_partitions)
+                .with("replication_factor", topic.replication_factor)
+                .with("replicas", Some(replicas).filter(|replicas| !replicas.is_empty()))
+                .with("settings", settings(ConfigResourceType::Topic, configs))
+                .with("is_restored", topic.restored().map(|_| true));
+            resources.add(resource);
+        }
+    },
+    results: |response, resources| {
+        for topic in &response.topics {
+            for resource in resources.result(&topic.name, 0, topic.error_code) {
+                resource.id = (topic.topic_id != Uuid::ZERO).then(|| topic.topic_id.to_string());
+                // These replace the -1 of a request for the defaults.
+                if topic.num_partitions > 0 {
+                    resource.set("partitions", topic.num_partitions);
+                    resource.set("replication_factor", topic.replication_factor);
+                }
+            }
+        }
+    },
 };
 
 /// First version whose clients know THROTTLING_QUOTA_EXCEEDED.

@@ -7,7 +7,7 @@ use klamm_node_host::request::{Connection, Principal};
 use klamm_node_host::sasl_state::SaslState;
 use klamm_node_host::waiting::gather::Gather;
 use klamm_node_quorum::MetadataManager;
-use klamm_security::sasl::{AuthenticationFailure, Progress, SaslContext};
+use klamm_security::sasl::{AuthenticationFailure, Mechanism, Progress, SaslContext};
 
 use super::accounts::ClusterAccounts;
 
@@ -36,6 +36,12 @@ pub fn take_token(
         Progress::Authenticated { last_token, identity, lifetime_ms } => {
             connection.set_token_authenticated(identity.is_token);
             connection.authenticated(Principal::user(identity.name));
+            let audit = &metadata.common.host.audit;
+            if audit.is_on() {
+                let mechanism = session.mechanism().map_or("", Mechanism::name);
+                let proof = if identity.is_token { " with a delegation token" } else { "" };
+                audit.login(&connection.client(), &format!("{mechanism}{proof}"));
+            }
             Ok(Accepted { token: last_token, lifetime_ms })
         }
     });

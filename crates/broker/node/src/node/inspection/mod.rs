@@ -55,6 +55,8 @@ impl Inspector {
         let broker = &*node.broker;
         let common = &*broker.common;
         common.host.health.expire();
+        let trouble = common.host.audit.trouble();
+        self.report(Function::Audit, trouble.map(|it| Failure::new("the audit log", it.cause, it.remedy)));
         replication::log_isr_changes(&broker.replicas);
         self.note_restarts(now.mono);
         let silences = common.host.peer_faults.current(now.mono);

@@ -97,7 +97,12 @@ impl Settings {
         });
         // A node that runs a registry reserves its topic without a line in its file.
         let is_reserved = self.security.authorization.reserved.is_some();
-        listed.chain([("klamm.schema.registry.reserved", is_reserved.to_string(), is_reserved)])
+        // The file may differ between nodes.
+        let is_audited = !self.observing.audit_log.is_empty();
+        listed.chain([
+            ("klamm.schema.registry.reserved", is_reserved.to_string(), is_reserved),
+            (klamm_audit::LOG_SETTING, (if is_audited { "on" } else { "off" }).to_owned(), is_audited),
+        ])
     }
 }
 

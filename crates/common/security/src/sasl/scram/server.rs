@@ -97,10 +97,12 @@ impl ScramServer {
         let signed = format!("{},{}", sent.signed, last.without_proof);
         let signature = hash.hmac(&credential.stored_key, signed.as_bytes());
         let is_equal = hash.digest(&xor(&last.proof, &signature)).ct_eq(&credential.stored_key);
-        let identity = identity.map_err(Rejection::because)?;
+        let identity = identity.map_err(|cause| Rejection::because(cause).of_user(&sent.name))?;
         if !bool::from(is_equal) || last.proof.len() != signature.len() {
             let what = if sent.is_token { "HMAC of delegation token" } else { "password of user" };
-            return Err(Rejection::because(format!("wrong {what} {}", QuotedText(&sent.name))));
+            return Err(
+                Rejection::because(format!("wrong {what} {}", QuotedText(&sent.name))).of_user(&sent.name)
+            );
         }
         let server_signature = base64::encode(&hash.hmac(&credential.server_key, signed.as_bytes()));
         Ok(ServerStep::Done { last_token: Some(format!("v={server_signature}").into_bytes()), identity })

@@ -256,6 +256,9 @@ impl<'a> Fetch<'a> {
                 Ok(target) => target,
                 Err(error) => Target::Unknown(error),
             };
+            if !is_replica && let Target::Here(partition) = &target {
+                replicas.common.audit_read(context, partition.id.topic_id, &partition.topic);
+            }
             Part { key, fetch, target }
         };
         let settings = replicas.common.settings();

@@ -1,0 +1,150 @@
+//! `klamm audit`
+//!
+//! - `read`: the events in files; `event`: their fields, and what they are about
+
+mod event;
+mod read;
+
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::Value;
+
+use crate::context::Context;
+use crate::exit::Done;
+use crate::output::units::{count, time};
+use crate::output::{Cell, Page, Tone};
+use crate::parse;
+use event::{Event, Wanted};
+
+pub const EXAMPLES: &str = "Examples:
+  klamm audit /var/log/klamm/audit.log* --topic orders
+  klamm audit node-*/audit.log* --by alice --since 2d --kind change
+  kubectl logs kafka-0 | klamm audit - --failed";
+
+#[derive(Args)]
+pub struct Flags {
+    /// The audit logs of any nodes, also compressed with gzip; - is standard input
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<PathBuf>,
+    /// Only what this user has done
+    #[arg(long, value_name = "USER")]
+    by: Option<String>,
+    /// Only what came from this IP address
+    #[arg(long, value_name = "ADDRESS")]
+    from: Option<IpAddr>,
+    /// Only what concerns this topic, its ACLs or its schemas
+    #[arg(long, value_name = "NAME")]
+    topic: Option<String>,
+    /// Only what concerns this group or its ACLs
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+    /// Only what concerns anything with this name, such as a user, a link or a connector
+    #[arg(long, value_name = "NAME")]
+    resource: Option<String>,
+    /// Only operations whose names contain this text, such as delete
+    #[arg(long, value_name = "TEXT")]
+    operation: Option<String>,
+    /// Only these kinds of events
+    #[arg(long, value_delimiter = ',', value_parser = ["login", "change", "denial", "access", "start", "stop", "lost"])]
+    kind: Vec<String>,
+    /// Only what has failed or was denied, at least in part
+    #[arg(long)]
+    failed: bool,
+    /// Only from this time on, such as 2h or 2027-01-31T08:00
+    #[arg(long, value_name = "TIME", value_parser = parse::time, allow_hyphen_values = true)]
+    since: Option<i64>,
+    /// Only before this time
+    #[arg(long, value_name = "TIME", value_parser = parse::time, allow_hyphen_values = true)]
+    until: Option<i64>,
+    /// Maximum number of events; the latest are shown
+    #[arg(long, value_name = "COUNT", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
+    limit: u32,
+}
+
+impl Flags {
+    fn is_in_time(&self, event: &Event) -> bool {
+        self.since.is_none_or(|since| since <= event.time_ms())
+            && self.until.is_none_or(|until| event.start_ms() < until)
+    }
+
+    /// Returns the event if it matches, with only the resources that were asked for.
+    fn select(&self, mut event: Event) -> Option<Event> {
+        let contains = |text: &String| event.operation().to_lowercase().contains(&text.to_lowercase());
+        let matches = self.is_in_time(&event)
+            && self
+                .by
+                .as_deref()
+                .is_none_or(|user| user.strip_prefix("User:").unwrap_or(user) == event.user())
+            && self.from.is_none_or(|address| event.address().parse() == Ok(address.to_canonical()))
+            && self.operation.as_ref().is_none_or(contains)
+            && (self.kind.is_empty() || self.kind.iter().any(|kind| event.is_of_kind(kind)))
+            && !(self.failed && event.is_success());
+        let topic = self.topic.as_deref().map(Wanted::Topic);
+        let group = self.group.as_deref().map(Wanted::Group);
+        let any = self.resource.as_deref().map(Wanted::Any);
+        let wanted = Vec::from_iter([topic, group, any].into_iter().flatten());
+        (matches && event.narrow(&wanted)).then_some(event)
+    }
+}
+
+pub fn run(flags: &Flags, context: &Context) -> Done {
+    let limit = flags.limit as usize;
+    let mut events: Vec<Event> = Vec::new();
+    let mut omitted = 0;
+    let mut keep_latest = |events: &mut Vec<Event>| {
+        events.sort_by_key(Event::time_ms);
+        omitted += events.drain(..events.len().saturating_sub(limit)).count();
+    };
+    let mut lost = 0;
+    let mut warnings = Vec::new();
+    for file in &flags.files {
+        warnings.extend(read::events(file, &mut |event| {
+            if event.is_of_kind("lost") && flags.is_in_time(&event) {
+                lost += event.count();
+            }
+            events.extend(flags.select(event));
+            if events.len() >= 2 * limit {
+                keep_latest(&mut events);
+            }
+        })?);
+    }
+    keep_latest(&mut events);
+    if lost > 0 {
+        warnings.push(format!("{} were lost in this time; --kind lost shows when", count(lost, "event")));
+    }
+    if omitted > 0 {
+        warnings.push(format!(
+            "left out {}; narrow the search, or raise --limit",
+            count(omitted, "earlier event")
+        ));
+    }
+    let whole: Vec<&Value> = events.iter().map(Event::json).collect();
+    context.show(&whole, |page| {
+        table(page, &events);
+        page.warn_all(&warnings);
+    })
+}
+
+fn table(page: &mut Page, events: &[Event]) {
+    if events.is_empty() {
+        page.note("no event matches");
+    }
+    let text = |text: &str| Cell::from(Some(text).filter(|text| !text.is_empty()));
+    let rows = Vec::from_iter(events.iter().flat_map(Event::rows));
+    page.table(&rows)
+        .column("TIME", |row| time(row.event.time_ms()))
+        .wide("LOG", |row| text(row.event.log_name()))
+        .wide("SERVICE", |row| text(row.event.service()))
+        .column("USER", |row| text(row.event.user()))
+        .column("ADDRESS", |row| text(row.event.address()))
+        .wide("CLIENT", |row| text(row.event.client_id()))
+        .column("OPERATION", |row| text(row.event.operation()))
+        .column("RESOURCE", |row| text(&row.resource))
+        .column("RESULT", |row| text(row.result).tone_if(row.result != "OK", Tone::Warning))
+        .column("DETAILS", |row| text(&row.details));
+    page.names(std::collections::BTreeSet::from_iter(
+        events.iter().map(Event::user).filter(|it| !it.is_empty()),
+    ));
+}

@@ -1,0 +1,116 @@
+//! Where the lines of the audit log go: to a file for each hour, or to standard output.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, Write};
+use std::os::fd::AsFd;
+use std::os::unix::fs::{DirBuilderExt, FileExt};
+use std::path::{Path, PathBuf};
+
+use klamm_audit::Entry;
+
+use crate::logging::{HourlyFile, now_ms};
+
+/// Size of the end of an existing file in which its last event is searched.
+const TAIL_BYTES: u64 = 1 << 20;
+
+pub trait Output: Send {
+    /// Returns true if the next write goes to another file than the last one.
+    fn prepare(&mut self, now_ms: u64) -> io::Result<bool>;
+
+    /// Writes some of the bytes, and returns their number.
+    fn write(&mut self, lines: &[u8]) -> io::Result<usize>;
+
+    fn sync(&mut self) -> io::Result<()>;
+}
+
+/// Whether this value of `klamm.audit.log` names no file.
+pub fn is_standard_output(target: &str) -> bool {
+    target.eq_ignore_ascii_case("stdout") || target == "/dev/stdout"
+}
+
+/// Also returns the number of the last event that an earlier process has written there, or 0.
+pub fn open(target: &str) -> io::Result<(Box<dyn Output>, u64)> {
+    if is_standard_output(target) {
+        return Ok((Box::new(StandardOutput(io::stdout().as_fd().try_clone_to_owned()?.into())), 0));
+    }
+    // Opening a named pipe would wait for its reader, and a device must not be renamed.
+    if fs::metadata(target).is_ok_and(|found| !found.is_file()) || target.eq_ignore_ascii_case("stderr") {
+        return Err(io::Error::other("it is not a regular file; name a file, or stdout"));
+    }
+    // The hourly renaming is meant for the file, and not for a link to it.
+    let path = fs::canonicalize(target).or_else(|_| std::path::absolute(target))?;
+    let folder = path.parent().unwrap_or(&path).to_owned();
+    DirBuilder::new().recursive(true).mode(0o750).create(&folder)?;
+    let file = HourlyFile::open(path.clone(), HourlyFile::PRIVATE, now_ms())?;
+    let tail = tail(&path)?;
+    let sequence = tail.rsplit(|byte| *byte == b'\n').find_map(Entry::sequence_of).unwrap_or(0);
+    let is_torn = tail.last().is_some_and(|byte| *byte != b'\n');
+    Ok((Box::new(Files { file, folder, is_torn, is_new: true }), sequence))
+}
+
+fn tail(path: &Path) -> io::Result<Vec<u8>> {
+    let file = File::open(path)?;
+    let length = file.metadata()?.len();
+    let mut tail = vec![0; length.min(TAIL_BYTES) as usize];
+    file.read_exact_at(&mut tail, length.saturating_sub(TAIL_BYTES))?;
+    Ok(tail)
+}
+
+struct Files {
+    file: HourlyFile,
+    folder: PathBuf,
+    /// A crash has left the file without its last line feed.
+    is_torn: bool,
+    /// The file's name may not be durable yet.
+    is_new: bool,
+}
+
+impl Output for Files {
+    fn prepare(&mut self, now_ms: u64) -> io::Result<bool> {
+        if self.is_torn {
+            self.file.file().write_all(b"\n")?;
+            self.is_torn = false;
+        }
+        let ended = match self.file.follow_path(now_ms)? {
+            None => self.file.roll(now_ms)?,
+            ended => ended,
+        };
+        let Some(ended) = ended else { return Ok(false) };
+        self.is_new = true;
+        // If this fails, nothing can be repaired, and the new file must still be used.
+        let _ = ended.sync_data();
+        Ok(true)
+    }
+
+    fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
+        self.file.file().write(lines)
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        self.file.file().sync_data()?;
+        if std::mem::take(&mut self.is_new) {
+            File::open(&self.folder)?.sync_all()?;
+        }
+        Ok(())
+    }
+}
+
+/// A descriptor of its own, because the buffer of [`io::Stdout`] would hide how much was written.
+struct StandardOutput(File);
+
+impl Output for StandardOutput {
+    fn prepare(&mut self, _: u64) -> io::Result<bool> {
+        Ok(false)
+    }
+
+    /// Writes one line at a time under the lock of the ordinary log, so that their lines do not mix.
+    fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
+        let line = lines.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
+        let _ordinary_log = io::stdout().lock();
+        self.0.write(line)
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
