@@ -1,6 +1,7 @@
 //! Runs `klamm topic` and the other commands for people against nodes of `klamm dev`.
 
 mod access;
+mod audit;
 mod balance;
 mod cluster;
 mod config_check;
