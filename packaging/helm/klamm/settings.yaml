@@ -132,6 +132,8 @@ internal.metadata.log.segment.bytes: {kind: INT}
 internal.metadata.max.batch.size.in.bytes: {kind: INT}
 kafka.metrics.polling.interval.secs: {kind: INT, min: 1}
 kafka.metrics.reporters: {kind: LIST}
+klamm.audit.log: {kind: STRING}
+klamm.audit.topics: {kind: LIST}
 klamm.authentication.max.ms: {kind: LONG, min: 1}
 klamm.balance.bytes.per.second: {kind: LONG, min: 1}
 klamm.balance.decommission.log.dirs: {kind: LIST}

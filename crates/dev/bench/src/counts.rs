@@ -16,6 +16,8 @@ use crate::server::Server;
 /// A case, and its limits for the three counts; `#` begins a comment.
 const LIMITS: &str = include_str!("../counts.txt");
 const FIGURES: [&str; 3] = ["instructions", "system calls", "allocations"];
+/// The cases that are repeated with an audit log, which costs the same for each partition of a request.
+const AUDITED: [&str; 3] = ["produce-1k", "produce-and-fetch", "spread-1000"];
 
 /// Sends the request with this number to a topic, and waits for its response.
 type Request = Box<dyn Fn(&mut Connection, &str, usize) -> io::Result<()>>;
@@ -47,18 +49,19 @@ fn cases() -> Vec<(&'static str, usize, usize, Request)> {
 
 /// Prints the counts of a binary. True if none is above its limit.
 pub fn run(klamm: &Path, home: &Path) -> io::Result<bool> {
-    let server = Server::start(Kind::Counted(klamm.to_owned()), home, 1, None)?;
-    let mut connection = Connection::open(server.port())?;
-    let mut passed = true;
     println!("{:<18} {:>13} {:>13} {:>13}", "", FIGURES[0], FIGURES[1], FIGURES[2]);
-    for (dump, (name, partitions, times, request)) in (1..).zip(cases()) {
-        connection.create(name, partitions, 1, &[])?;
-        // The first request creates files and buffers.
-        request(&mut connection, name, 0)?;
-        let counts =
-            count(&server, dump, || (1..=times).try_for_each(|at| request(&mut connection, name, at)))?;
-        let counts = counts.map(|count| count as f64 / times as f64);
+    let plain = measure(klamm, home, false)?;
+    let audited = measure(klamm, home, true)?;
+    let mut passed = true;
+    for (name, counts) in &plain {
         println!("{name:<18} {:>13.0} {:>13.1} {:>13.1}", counts[0], counts[1], counts[2]);
+    }
+    for (name, counts) in &audited {
+        for (_, without) in plain.iter().filter(|(other, _)| other == name) {
+            println!("{name:<18} {:>13.3} times the instructions with an audit log", counts[0] / without[0]);
+        }
+    }
+    for (name, counts) in plain.into_iter().chain(audited) {
         for ((figure, count), limit) in FIGURES.into_iter().zip(counts).zip(limits(name)?) {
             if count > limit {
                 eprintln!("bench: {name}: {count:.1} {figure} for each request, the limit is {limit}");
@@ -67,6 +70,23 @@ pub fn run(klamm: &Path, home: &Path) -> io::Result<bool> {
         }
     }
     Ok(passed)
+}
+
+/// The name of each case, and its counts for one request.
+fn measure(klamm: &Path, home: &Path, is_audited: bool) -> io::Result<Vec<(&'static str, [f64; 3])>> {
+    let server = Server::start(Kind::Counted { binary: klamm.to_owned(), is_audited }, home, 1, None)?;
+    let mut connection = Connection::open(server.port())?;
+    let cases = cases().into_iter().filter(|(name, ..)| !is_audited || AUDITED.contains(name));
+    let mut measured = Vec::new();
+    for (dump, (name, partitions, times, request)) in (1..).zip(cases) {
+        connection.create(name, partitions, 1, &[])?;
+        // The first request creates files and buffers.
+        request(&mut connection, name, 0)?;
+        let counts =
+            count(&server, dump, || (1..=times).try_for_each(|at| request(&mut connection, name, at)))?;
+        measured.push((name, counts.map(|count| count as f64 / times as f64)));
+    }
+    Ok(measured)
 }
 
 fn limits(case: &str) -> io::Result<[f64; 3]> {

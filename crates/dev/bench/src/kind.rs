@@ -36,8 +36,11 @@ pub enum Kind {
     Klamm(PathBuf),
     /// Path of a binary whose node gets two log directories.
     TwoDirectories(PathBuf),
-    /// Path of a binary that runs under Valgrind.
-    Counted(PathBuf),
+    /// A binary that runs under Valgrind, with or without an audit log of all topics.
+    Counted {
+        binary: PathBuf,
+        is_audited: bool,
+    },
     /// A binary that plans for `cores` and samples its locks. `settings` are further lines of its `server.properties`.
     Profiled {
         binary: PathBuf,
@@ -67,7 +70,7 @@ impl Kind {
         match self {
             Kind::Floor => "floor",
             Kind::Before(_) => "before",
-            Kind::Klamm(_) | Kind::Counted(_) | Kind::Profiled { .. } => "klamm",
+            Kind::Klamm(_) | Kind::Counted { .. } | Kind::Profiled { .. } => "klamm",
             Kind::TwoDirectories(_) => "two-dirs",
             Kind::Kafka(_) => "kafka",
         }
@@ -130,7 +133,14 @@ impl Kind {
                 command.args(["--override", &format!("log.dirs={}", dirs.join(","))]);
                 command
             }
-            Kind::Counted(binary) => under_valgrind(&Kind::Klamm(binary.clone()).command(place)?, place.dir),
+            Kind::Counted { binary, is_audited } => {
+                let mut command = Kind::Klamm(binary.clone()).command(place)?;
+                if *is_audited {
+                    let log = format!("klamm.audit.log={}", place.dir.join("audit.log").display());
+                    command.args(["--override", &log, "--override", "klamm.audit.topics=*"]);
+                }
+                under_valgrind(&command, place.dir)
+            }
             Kind::Profiled { binary, .. } => {
                 let mut command = Command::new(binary);
                 command

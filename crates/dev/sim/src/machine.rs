@@ -132,6 +132,7 @@ pub struct Machine {
     pub directory_id: Uuid,
     /// Those of the next process.
     pub settings: Settings,
+    pub audit: klamm_node::Audit,
     /// Set while no process runs: when the next one starts.
     pub start_at: Mono,
     /// The disk is busy: the next sync ends after this time.
@@ -156,6 +157,7 @@ impl Machine {
             disk,
             cluster_id: cluster_id.to_owned(),
             directory_id: Uuid::default(),
+            audit: klamm_node::Audit::default(),
             settings,
             start_at: Mono::ZERO,
             busy_until: Mono::ZERO,
@@ -192,7 +194,7 @@ impl Machine {
         assert!(self.process.is_none(), "node {} is already running", self.id);
         let now = self.read_clocks(now);
         let node = Node::open(NodeOptions {
-            audit: Default::default(),
+            audit: self.audit.clone(),
             disk: Arc::new(self.disk.clone()),
             settings: self.settings.clone(),
             rng: Box::new(rng),

@@ -13,6 +13,7 @@
 //! For the other parts:
 //! * [`Common`] – the node's identity, settings and services, which every handler can reach
 //! * [`api`] – how an API is described, and how its handler is called; [`access`] – rights and quotas of clients
+//! * [`audit`] – what the audit log needs of requests
 //! * [`image`] – the published metadata; [`current`] – values that all threads read
 //! * [`controller_channel`], [`own_requests`] – requests that the node makes itself
 //! * [`internal_topics`] – the topics that the cluster keeps for itself
@@ -21,6 +22,7 @@
 pub mod access;
 pub mod addresses;
 pub mod api;
+pub mod audit;
 pub mod clock;
 pub mod common;
 pub mod controller_channel;

@@ -240,7 +240,7 @@ pub struct RequestedTopics {
     pub is_forwarded: bool,
     /// If set, the reasons of refusals are remembered until then.
     pub remember_until: Option<klamm_base::Mono>,
-    pub change: Option<Box<crate::access::audited_change::AuditedChange>>,
+    pub change: Option<Box<crate::audit::change::AuditedChange>>,
 }
 
 /// Writes the body of a request in a version of its API.

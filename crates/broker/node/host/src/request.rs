@@ -12,8 +12,8 @@ use klamm_base::time::Now;
 use klamm_security::sasl::{AuthenticationFailure, SaslListener};
 
 use super::sasl_state::SaslState;
-use crate::access::audited_change::AuditedChange;
-use crate::access::used_topics::UsedTopics;
+use crate::audit::change::AuditedChange;
+use crate::audit::used_topics::UsedTopics;
 use crate::waiting::gather::{Gather, Wakes};
 use crate::waiting::slow_work::ProduceOrder;
 

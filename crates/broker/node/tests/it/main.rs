@@ -1,6 +1,7 @@
 //! The node through encoded frames, on a simulated disk.
 
 mod acls;
+mod audit;
 mod authorization;
 mod bounds;
 mod cluster_admin;

@@ -6,7 +6,7 @@ use klamm_audit::Activity;
 use klamm_wire::Request;
 
 use crate::Common;
-use crate::access::audited_change::{AuditedChange, Resources, Results};
+use crate::audit::change::{AuditedChange, Resources, Results};
 use crate::request::RequestContext;
 
 pub struct Description<Q: Request> {

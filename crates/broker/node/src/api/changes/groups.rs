@@ -4,8 +4,8 @@ use klamm_audit::Outcome;
 use klamm_audit::{Activity, Resource};
 use klamm_base::Uuid;
 use klamm_node_host::Common;
-use klamm_node_host::access::audited_change::Resources;
 use klamm_node_host::api::Description;
+use klamm_node_host::audit::change::Resources;
 use klamm_node_host::request::RequestContext;
 use klamm_wire::jobs::{action, outcome};
 use klamm_wire::{
@@ -91,7 +91,8 @@ fn commits(
         let name = if is_by_id { name_of(common, topic.topic_id) } else { topic.name.clone() };
         for asked in &topic.partitions {
             let resource = offset_of(&request.group_id, &name, asked.partition_index);
-            let resource = resource.with("offset", asked.committed_offset).with("omits_further", omits_further);
+            let resource =
+                resource.with("offset", asked.committed_offset).with("omits_further", omits_further);
             resources.add_at(&key, asked.partition_index, resource);
         }
     }

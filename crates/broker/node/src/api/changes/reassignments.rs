@@ -3,8 +3,8 @@
 use klamm_audit::HIDDEN;
 use klamm_audit::{Activity, Resource};
 use klamm_metadata::image::ConfigResourceType;
-use klamm_node_host::access::audited_change::{Resources, settings};
 use klamm_node_host::api::Description;
+use klamm_node_host::audit::change::{Resources, settings};
 use klamm_wire::AlterPartitionReassignmentsRequest;
 use klamm_wire::link::{LinkCommand, LinkDefinition, LinkProperty};
 use serde_json::Value;
@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::rights::acl;
 use super::{listed, partition};
 
-/// Stands in place of a partition for the topics and groups of a link.
+/// The topics and groups of a link have this number in place of a partition.
 const OF_LINK: i32 = -1;
 
 pub static ALTER: Description<AlterPartitionReassignmentsRequest> = Description {

@@ -3,8 +3,8 @@
 use klamm_audit::{Activity, Resource};
 use klamm_node_admin::security::token_requests::token_with;
 use klamm_node_host::Common;
-use klamm_node_host::access::audited_change::Resources;
 use klamm_node_host::api::Description;
+use klamm_node_host::audit::change::Resources;
 use klamm_security::acl::{Operation, PatternType, Permission, ResourceType};
 use klamm_wire::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, CreateDelegationTokenRequest, DeleteAclsRequest,

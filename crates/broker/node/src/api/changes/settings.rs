@@ -2,8 +2,8 @@
 
 use klamm_audit::{Activity, Resource};
 use klamm_metadata::image::ConfigResourceType;
-use klamm_node_host::access::audited_change::settings;
 use klamm_node_host::api::Description;
+use klamm_node_host::audit::change::settings;
 use klamm_wire::{AlterClientQuotasRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest};
 use serde_json::{Map, Value};
 
