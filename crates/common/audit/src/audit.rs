@@ -203,10 +203,10 @@ impl Log {
     }
 
     fn add(&self, code: &'static str, lane: Lane, mut event: Event) {
-        // The errors come last. So a client cannot spread one change over many lines of that lane by padding its request.
-        event.resources.sort_by_key(|resource| resource.outcome.is_error());
+        // The refusals come last. So a client cannot spread one change over many lines of that lane by padding its request.
+        event.resources.sort_by_key(|resource| resource.outcome.is_refusal());
         for part in ocsf::parts(&event.resources) {
-            match part.resources.iter().all(|resource| resource.outcome.is_error()) {
+            match part.resources.iter().all(|resource| resource.outcome.is_refusal()) {
                 true => self.refuse_request(code, &event, &part),
                 false => self.push(lane, ocsf::request(code, &event, &part)),
             }

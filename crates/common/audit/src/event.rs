@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// Replaces a value that is or may be a secret.
 pub const HIDDEN: &str = "[hidden]";
@@ -81,7 +81,7 @@ impl Outcome {
         match status {
             ..=399 => Outcome::Success,
             401 | 403 => Outcome::Denied(status.to_string()),
-            500.. => Outcome::InDoubt(status.to_string()),
+            500 | 502..=504 => Outcome::InDoubt(status.to_string()),
             _ => Outcome::Failed(status.to_string()),
         }
     }
@@ -94,9 +94,9 @@ impl Outcome {
         }
     }
 
-    /// Whether the response has an error. Clients without any right can cause these outcomes.
-    pub(crate) fn is_error(&self) -> bool {
-        !matches!(self, Outcome::Success | Outcome::Interrupted)
+    /// Whether nothing has changed for certain. Clients without any right can cause these outcomes.
+    pub(crate) fn is_refusal(&self) -> bool {
+        matches!(self, Outcome::Denied(_) | Outcome::Failed(_))
     }
 }
 
@@ -108,15 +108,15 @@ pub struct Resource {
     pub name: String,
     /// Tells it from earlier resources with the same name.
     pub id: Option<String>,
-    /// The new values. They must contain neither records nor secrets.
-    pub details: Map<String, Value>,
+    /// The new values. They must contain neither records nor secrets. Of two with the same name, the last one counts.
+    pub details: Vec<(&'static str, Value)>,
     pub outcome: Outcome,
 }
 
 impl Resource {
     /// A resource without a result yet.
     pub fn new(kind: &'static str, name: impl Into<String>) -> Resource {
-        Resource { kind, name: name.into(), id: None, details: Map::new(), outcome: Outcome::Interrupted }
+        Resource { kind, name: name.into(), id: None, details: Vec::new(), outcome: Outcome::Interrupted }
     }
 
     /// The cluster as a whole, with the name that it has in ACLs.
@@ -124,18 +124,36 @@ impl Resource {
         Resource::new("cluster", "kafka-cluster")
     }
 
-    pub fn with(mut self, name: &str, value: impl Into<Value>) -> Resource {
+    pub fn with(mut self, name: &'static str, value: impl Into<Value>) -> Resource {
         self.set(name, value);
         self
     }
 
     /// Adds a detail, unless it is null.
-    pub fn set(&mut self, name: &str, value: impl Into<Value>) {
+    pub fn set(&mut self, name: &'static str, value: impl Into<Value>) {
         let value = value.into();
         if !value.is_null() {
-            self.details.insert(name.to_owned(), value);
+            self.details.push((name, value));
         }
     }
+
+    /// An estimate of its memory, in bytes.
+    pub fn size(&self) -> usize {
+        let details = self.details.iter().map(|(_, value)| size_of_value(value));
+        size_of::<Resource>() + self.name.len() + details.sum::<usize>()
+    }
+}
+
+fn size_of_value(value: &Value) -> usize {
+    2 * size_of::<Value>()
+        + match value {
+            Value::String(text) => text.len(),
+            Value::Array(items) => items.iter().map(size_of_value).sum(),
+            Value::Object(members) => {
+                members.iter().map(|(name, member)| name.len() + size_of_value(member)).sum()
+            }
+            _ => 0,
+        }
 }
 
 /// One request.

@@ -151,7 +151,8 @@ pub(crate) fn parts(mut rest: &[Resource]) -> impl Iterator<Item = Part<'_>> {
 
 /// Also returns whether something is left out.
 fn resource(resource: &Resource) -> (String, bool) {
-    let mut object = json!({"type": resource.kind, "name": resource.name, "data": resource.details});
+    let mut object = json!({"type": resource.kind, "name": resource.name});
+    object["data"] = resource.details.iter().cloned().collect();
     if let Some(id) = &resource.id {
         object["uid"] = id.as_str().into();
     }
@@ -177,7 +178,7 @@ pub(crate) fn request(code: &'static str, event: &Event, part: &Part<'_>) -> Ent
     let is_any_done = outcomes().any(|outcome| *outcome == Outcome::Success);
     let open = outcomes().find(|outcome| matches!(outcome, Outcome::InDoubt(_) | Outcome::Interrupted));
     let denied = outcomes().find(|outcome| matches!(outcome, Outcome::Denied(_)));
-    let decisive = open.or(denied).or_else(|| outcomes().find(|outcome| outcome.is_error()));
+    let decisive = open.or(denied).or_else(|| outcomes().find(|outcome| outcome.is_refusal()));
     let status = match decisive {
         None => (1, "Success"),
         Some(_) if is_any_done => (OTHER, "Partial"),

@@ -4,7 +4,7 @@ use crate::ocsf::{self, Entry};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Lane {
-    /// Changes that were made, or were interrupted.
+    /// Changes that were made, or may have been.
     Changes,
     /// Logins, and the use of topics.
     Visits,

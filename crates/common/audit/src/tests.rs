@@ -112,6 +112,14 @@ fn a_flood_of_denials_pushes_out_no_change_and_its_losses_are_counted() {
 }
 
 #[test]
+fn a_change_that_may_have_been_made_is_never_only_counted() {
+    let rig = Rig::new();
+    (0..2_000).for_each(|number| rig.audit.denial(event("a", &format!("t{number}")), "403"));
+    rig.audit.change(event("a", "orders").with_outcome(&Outcome::InDoubt("REQUEST_TIMED_OUT".into())));
+    assert_eq!(rig.take().pop().unwrap()["resources"][0]["name"], "orders");
+}
+
+#[test]
 fn padding_does_not_hide_a_change_and_lines_stay_short() {
     let rig = Rig::new();
     let failed =

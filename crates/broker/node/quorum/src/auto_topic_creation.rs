@@ -81,8 +81,14 @@ pub fn request(
     let request = CreateTopicsRequest { topics, timeout_ms, ..CreateTopicsRequest::default() };
     // The controller of this node gets the request without its client, so it cannot record it.
     let is_audited = creator == Creator::Client && !is_forwarded && metadata.common.host.audit.is_on();
-    let change = is_audited.then(|| create_topics::AUDIT.begin(&request, &metadata.common, context));
-    let change = change.flatten().map(Box::new);
+    let held = &mut metadata.common.access.audit_memory.begin();
+    let begun = is_audited.then(|| create_topics::AUDIT.begin(&request, &metadata.common, context, held));
+    let Ok(change) = begun.unwrap_or(Ok(None)) else {
+        // The client asks again.
+        let mut requested = metadata.requested_topics.lock();
+        return request.topics.iter().for_each(|topic| _ = requested.remove(&topic.name));
+    };
+    let change = change.inspect(|change| change.checked(Ok(()))).map(Box::new);
     let recipient = Recipient::CreatedTopics(RequestedTopics { names, is_forwarded, remember_until, change });
     let Some(controller) = forwarded_to else {
         let channel = Channel::Forwarding;

@@ -91,7 +91,7 @@ pub static TABLE: &[Served] = &[
     served(&transaction::add_offsets_to_txn::API, Denials),
     served(&transaction::end_txn::API, Denials),
     served(&transaction::write_txn_markers::API, Change(&topics::WRITE_MARKERS)),
-    served(&group::txn_offset_commit::API, Denials),
+    served(&group::txn_offset_commit::API, Change(&groups::COMMIT_IN_TRANSACTION)),
     served(&security::describe_acls::API, Denials),
     served(&security::create_acls::API, Change(&rights::CREATE_ACLS)),
     served(&security::delete_acls::API, Change(&rights::DELETE_ACLS)),

@@ -325,6 +325,7 @@ fn access(settings: &Settings, host: &Host) -> Access {
         quotas: Quotas::new(settings),
         request_memory: request_memory(&settings.limits),
         node_request_memory: request_memory(&settings.limits),
+        audit_memory: audit_memory(&settings.limits),
         response_max: settings.limits.response,
     }
 }
@@ -340,6 +341,13 @@ fn authorizer(settings: &Settings, host: &Host) -> OnceLock<Box<dyn Authorizer>>
         }
         false => OnceLock::new(),
     }
+}
+
+/// An event needs about 600 bytes for each partition, which is much more than its request. With the default settings,
+/// this is enough for a request with 150,000 partitions.
+fn audit_memory(limits: &LimitSettings) -> RequestMemory {
+    let max = limits.decoded_requests.saturating_mul(4);
+    RequestMemory::new(max, 0, usize::try_from(max).unwrap_or(usize::MAX))
 }
 
 fn request_memory(limits: &LimitSettings) -> RequestMemory {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_audit::{Audit, Origin, TopicPatterns};
 use klamm_node::api::{Audited, Authorization, TABLE};
-use klamm_node::{Connection, ListenerRole, LogLevel, Operation, Principal};
+use klamm_node::{CloseReason, Connection, ListenerRole, LogLevel, Operation, Principal};
 use klamm_sim::calls::create_topic;
 use klamm_sim::requests::{batch, fetch, produce};
 use klamm_sim::{Client, SimNode};
@@ -81,6 +81,53 @@ fn a_denied_change_is_one_event_with_the_client_of_its_envelope() {
     assert_eq!(summaries(&sim), ["change alice 10.0.0.7 DeleteTopics t TOPIC_AUTHORIZATION_FAILED"]);
 }
 
+fn stranger() -> Client {
+    let eve = Principal::user("eve");
+    Client::on(Arc::new(Connection::new(eve, "PLAINTEXT".into(), ListenerRole::Broker, [10, 0, 0, 9].into())))
+}
+
+#[test]
+fn a_client_without_rights_causes_only_failures() {
+    let (mut sim, _) = audited();
+    let request = ElectLeadersRequest { topic_partitions: None, timeout_ms: 1000, ..Default::default() };
+    let _: ElectLeadersResponse = stranger().call(&mut sim, ApiKey::ElectLeaders, 0, &request);
+    let request = DeleteTopicsRequest { timeout_ms: 0, ..deletion("t") };
+    let _: DeleteTopicsResponse = stranger().call(&mut sim, ApiKey::DeleteTopics, 5, &request);
+    let results =
+        Vec::from_iter(take(&sim).iter().map(|event| json!([event["status"], event["status_code"]])));
+    assert_eq!(
+        results,
+        [json!(["Failure", "CLUSTER_AUTHORIZATION_FAILED"]), json!(["Failure", "REQUEST_TIMED_OUT"])]
+    );
+}
+
+#[test]
+fn a_request_whose_event_would_need_too_much_memory_is_refused() {
+    let (mut sim, _) = audited();
+    let partitions = vec![Default::default(); 100_000];
+    let topics = vec![offset_delete::OffsetDeleteRequestTopic { name: "t".to_owned(), partitions }];
+    let request = OffsetDeleteRequest { group_id: "g".repeat(30_000), topics };
+    let closed = stranger().try_call::<_, OffsetDeleteResponse>(&mut sim, ApiKey::OffsetDelete, 0, &request);
+    assert!(
+        matches!(closed, Err(CloseReason::TooMuchMemory { needed, .. }) if needed < 200 << 20),
+        "{closed:?}"
+    );
+}
+
+#[test]
+fn a_change_that_is_applied_in_part_is_no_failure() {
+    use alter_client_quotas::request::{EntityData, EntryData, OpData};
+    let (mut sim, mut client) = audited();
+    let entity = vec![EntityData { entity_type: "user".into(), entity_name: Some("bob".into()) }];
+    let entry = EntryData {
+        entity,
+        ops: vec![OpData { key: "producer_byte_rate".into(), value: 1.0, remove: false }],
+    };
+    let request = AlterClientQuotasRequest { entries: vec![entry; 2], validate_only: false };
+    let _: AlterClientQuotasResponse = client.call(&mut sim, ApiKey::AlterClientQuotas, 1, &request);
+    assert_eq!(take(&sim)[0]["status"], "Unknown");
+}
+
 #[test]
 fn a_client_that_leaves_before_the_response_is_recorded() {
     let (mut sim, mut client) = audited();
@@ -131,13 +178,7 @@ fn secret_and_unknown_settings_are_hidden() {
 #[test]
 fn the_use_of_a_chosen_topic_is_recorded_once_and_so_is_its_denial() {
     let (mut sim, client) = audited();
-    let stranger = Connection::new(
-        Principal::user("eve"),
-        "PLAINTEXT".into(),
-        ListenerRole::Broker,
-        [10, 0, 0, 9].into(),
-    );
-    for mut client in [client, Client::new(&sim), Client::on(Arc::new(stranger))] {
+    for mut client in [client, Client::new(&sim), stranger()] {
         for topic in ["t", "t"] {
             let _: ProduceResponse =
                 client.call(&mut sim, ApiKey::Produce, 12, &produce(topic, &[(0, batch(&["a"]))]));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use klamm_audit::Audit;
 use klamm_base::percent::encode_segment;
-use klamm_connect_api::{Plugins, Settings};
+use klamm_connect_api::Settings;
 use klamm_http::{Method, Request, Response, Status, Stop};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -145,8 +145,8 @@ impl Api {
         Caller { user, rights }: Caller,
     ) -> Response {
         let event = || match &*self.phase.borrow() {
-            Phase::Ready(herder, _) => audit::event(request, route, &user, herder.worker.plugins()),
-            _ => audit::event(request, route, &user, &Plugins::default()),
+            Phase::Ready(herder, _) => audit::event(request, route, &user, Some(herder)),
+            _ => audit::event(request, route, &user, None),
         };
         let change = (self.audit.is_on() && audit::is_change(route)).then(|| self.audit.begin(event()));
         let response = match rights {

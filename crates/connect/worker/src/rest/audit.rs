@@ -1,12 +1,13 @@
 //! What the audit log records of a request.
 
 use klamm_audit::{Activity, Client, Event, Resource, Service};
-use klamm_connect_api::Plugins;
+use klamm_connect_api::{Plugins, Properties};
 use klamm_http::Request;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::route::{Action, Route, flag};
 use super::{body, secrets};
+use crate::herder::Herder;
 
 /// Whether each request is recorded. Of the other routes, only denials are.
 pub fn is_change(route: &Route) -> bool {
@@ -29,18 +30,18 @@ pub fn is_change(route: &Route) -> bool {
 }
 
 /// The offsets of a connector are left out, because they can contain the keys of rows.
-pub fn event(request: &Request, route: &Route, user: &str, plugins: &Plugins) -> Event {
+pub fn event(request: &Request, route: &Route, user: &str, herder: Option<&Herder>) -> Event {
     let connector = |name: &str| Resource::new("connector", name);
     let resource = match route {
         Route::Create => match body::json(request).ok().and_then(|json| body::creation(&json).ok()) {
-            Some((new, _)) => connector(&new.name).with("settings", shown(plugins, new.config)),
+            Some((new, _)) => connector(&new.name).with("settings", shown(herder, &new.name, new.config)),
             None => connector(""),
         },
         Route::Connector(name, Action::PutConfig | Action::PatchConfig) => {
             let config = body::config(request).unwrap_or_default();
             let removed =
                 Some(config.nulls).filter(|names| !names.is_empty()).map(secrets::names_without_salts);
-            connector(name).with("settings", shown(plugins, config.values)).with("removed", removed)
+            connector(name).with("settings", shown(herder, name, config.values)).with("removed", removed)
         }
         Route::Connector(name, _)
         | Route::PutTasks(name)
@@ -60,7 +61,10 @@ pub fn event(request: &Request, route: &Route, user: &str, plugins: &Plugins) ->
     if *route == Route::Create { Event { activity: Activity::Create, ..event } } else { event }
 }
 
-fn shown(plugins: &Plugins, config: klamm_connect_api::Properties) -> Value {
-    let shown = secrets::mask_unknown(plugins, config).into_iter().map(|(name, value)| (name, value.into()));
-    Map::from_iter(shown).into()
+/// `herder` is `None` while the worker starts or stops.
+fn shown(herder: Option<&Herder>, connector: &str, config: Properties) -> Value {
+    let none = Plugins::default();
+    let plugins = herder.map_or(&none, |herder| herder.worker.plugins());
+    let stored = herder.and_then(|herder| herder.config_of(connector).ok()).unwrap_or_default();
+    secrets::mask_unknown(plugins, stored, config).into_iter().collect()
 }

@@ -22,8 +22,10 @@ const NAMES: [&str; 11] = [
     "authorization",
 ];
 /// Settings of all connectors.
-const COMMON: [&str; 10] = [
+const COMMON: [&str; 12] = [
     "name",
+    "errors.tolerance",
+    "errors.deadletterqueue.topic.name",
     "connector.class",
     "tasks.max",
     "topics",
@@ -49,17 +51,22 @@ pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -
 
 /// Like [`mask`], but shows only the values that are known to be no secrets. A log is kept for long, and it also gets
 /// configurations with unknown classes and misspelt names.
-pub fn mask_unknown(plugins: &Plugins, config: Properties) -> Properties {
-    let is_known = |name: &str| {
-        COMMON.iter().any(|common| name == *common)
-            || name.starts_with("errors.")
+/// The classes are those of `stored`, unless `config` replaces them.
+pub fn mask_unknown(plugins: &Plugins, mut stored: Properties, mut config: Properties) -> Properties {
+    /// The time for the lookups grows with the square of the number of settings.
+    const SETTINGS_MAX: usize = 500;
+    stored.extend(config.clone());
+    let connector = if stored.len() <= SETTINGS_MAX { stored } else { Properties::new() };
+    for (name, value) in &mut config {
+        let is_known = COMMON.contains(&name.as_str())
             || (name.starts_with("transforms.") && name.ends_with(".type"))
-            || rows(plugins, &config, name).next().is_some()
-    };
-    let known = config
-        .iter()
-        .map(|(name, value)| (name.clone(), if is_known(name) { value } else { MASK }.to_owned()));
-    mask(plugins, &config, known.collect())
+            || rows(plugins, &connector, name).any(|row| row.kind != Kind::Prefix);
+        // The URLs of some JDBC drivers have their passwords in these forms.
+        if !is_known || value.contains('@') || value.to_ascii_lowercase().contains("pwd=") {
+            MASK.clone_into(value);
+        }
+    }
+    mask(plugins, &connector, config)
 }
 
 pub fn names_without_salts(names: Vec<String>) -> Vec<String> {
@@ -149,6 +156,24 @@ mod tests {
         };
         let config = masks(["a", "b"]);
         assert_eq!(mask(&Plugins::default(), &config, config.clone()), masks(["[hidden 1]", "[hidden 2]"]));
+    }
+
+    #[test]
+    fn the_audit_log_gets_only_values_that_are_known_to_be_public() {
+        const TABLE: &[Setting] =
+            &[Setting::string("url"), Setting::string("to"), Setting::prefix("driver.")];
+        let plugins = Plugins::default().transform("a.Seal", TABLE, |_| Err(Failure::fatal("not used")));
+        let stored = Properties::from([("transforms.t.type".to_owned(), "a.Seal".to_owned())]);
+        let shown = |name: &str, value: &str| {
+            let config = Properties::from([(format!("transforms.t.{name}"), value.to_owned())]);
+            mask_unknown(&plugins, stored.clone(), config).into_values().eq([value])
+        };
+        assert!(shown("to", "x") && shown("url", "jdbc:h2://h/d"));
+        for (name, value) in
+            [("pin", "x"), ("driver.pasword", "x"), ("url", "jdbc:o:u/x@h"), ("url", "h;PWD=x")]
+        {
+            assert!(!shown(name, value), "{name}={value}");
+        }
     }
 
     #[test]

@@ -115,6 +115,15 @@ impl<'a> AuthorizationContext<'a> {
     pub fn allow(self, operation: Operation, resource: Resource<'_>) -> bool {
         let Some((authorizer, client)) = self.checked else { return true };
         let is_allowed = authorizer.authorize(client, operation, resource);
+        if let Some(change) = self.logged.and_then(|request| request.change.get())
+            && (is_allowed || !self.is_quiet)
+        {
+            change.checked(if is_allowed {
+                Ok(())
+            } else {
+                Err(Denied::Resource(resource.resource_type()).into())
+            });
+        }
         match self.logged {
             Some(request) if is_allowed => authorizer.log_grant(request, operation, resource),
             Some(request) if !self.is_quiet => authorizer.log_denial(request, operation, resource),

@@ -90,6 +90,7 @@ pub struct Call<'a> {
     body: Reader,
     /// Memory of the decoded body, charged until the response exists.
     held: Held<'a>,
+    held_for_audit: Option<Held<'a>>,
 }
 
 impl<'a> Call<'a> {
@@ -109,6 +110,7 @@ impl<'a> Call<'a> {
             usage,
             body,
             held: common.request_memory_of(&context.connection).begin(),
+            held_for_audit: None,
         }
     }
 
@@ -123,8 +125,12 @@ impl<'a> Call<'a> {
         if !self.held.take(needed) {
             return Err(Undecoded::TooMuchMemory { needed });
         }
-        if let Some(change) = self.description.and_then(|it| it.begin(&message, self.common, self.context)) {
-            self.context.change.get_or_init(|| Arc::new(change));
+        if let Some(description) = self.description {
+            let held = self.held_for_audit.insert(self.common.access.audit_memory.begin());
+            let begun = description.begin(&message, self.common, self.context, held);
+            if let Some(change) = begun.map_err(|needed| Undecoded::TooMuchMemory { needed })? {
+                self.context.change.get_or_init(|| Arc::new(change));
+            }
         }
         Ok(message)
     }

@@ -14,34 +14,92 @@ use serde_json::{Map, Value};
 use crate::loggers::LogLevel;
 
 /// The resources of a request. A response finds them by a name and a number, such as a topic and a partition.
-#[derive(Default)]
-pub struct Resources(BTreeMap<(String, i32), Vec<Resource>>);
+pub struct Resources {
+    slots: BTreeMap<(String, i32), Slot>,
+    /// The error code of the slots that get none of their own.
+    other_result: Option<i16>,
+    bytes: usize,
+    bytes_max: usize,
+}
+
+/// The resources with one name and number. A request may repeat them.
+struct Slot {
+    resources: Vec<Resource>,
+    outcome: Option<Outcome>,
+}
+
+/// The resources need more memory than they may have. Leaving some out would let a client hide a change behind others, so
+/// the request is refused.
+pub struct TooLarge;
 
 impl Resources {
-    /// Adds a resource that its name identifies.
-    pub fn add(&mut self, resource: Resource) {
-        self.add_at(resource.name.clone(), 0, resource);
+    pub fn new(bytes_max: usize) -> Resources {
+        Resources { slots: BTreeMap::new(), other_result: None, bytes: 0, bytes_max }
     }
 
-    pub fn add_at(&mut self, name: impl Into<String>, number: i32, resource: Resource) {
-        self.0.entry((name.into(), number)).or_default().push(resource);
+    /// Adds a resource of the request that its name identifies.
+    ///
+    /// # Errors
+    /// [`TooLarge`]
+    pub fn add(&mut self, resource: Resource) -> Result<(), TooLarge> {
+        self.add_at(resource.name.clone(), 0, resource)
     }
 
-    /// Sets the result of the resources with this name and number, and returns them.
+    /// # Errors
+    /// [`TooLarge`]
+    pub fn add_at(
+        &mut self,
+        name: impl Into<String>,
+        number: i32,
+        resource: Resource,
+    ) -> Result<(), TooLarge> {
+        self.add_affected(name, number, resource);
+        if self.bytes <= self.bytes_max { Ok(()) } else { Err(TooLarge) }
+    }
+
+    /// Adds a resource that only the response names. The size of the cluster limits their number.
+    pub fn add_affected(&mut self, name: impl Into<String>, number: i32, resource: Resource) {
+        let name = name.into();
+        // The nodes of the map are half empty.
+        self.bytes += 2 * size_of::<((String, i32), Slot)>() + name.len() + resource.size();
+        let new = || Slot { resources: Vec::with_capacity(1), outcome: None };
+        self.slots.entry((name, number)).or_insert_with(new).resources.push(resource);
+    }
+
+    pub fn count(&self, name: &str, number: i32) -> usize {
+        self.slots.get(&(name.to_owned(), number)).map_or(0, |slot| slot.resources.len())
+    }
+
+    /// Sets the result of the resources with this name and number. Returns them, unless they had a result already.
     pub fn result(&mut self, name: &str, number: i32, error_code: i16) -> &mut [Resource] {
-        let found = self.0.get_mut(&(name.to_owned(), number)).map_or(&mut [][..], Vec::as_mut_slice);
-        found.iter_mut().for_each(|resource| resource.outcome = outcome(error_code));
-        found
+        let Some(slot) = self.slots.get_mut(&(name.to_owned(), number)) else { return &mut [] };
+        let next = outcome(error_code);
+        match &slot.outcome {
+            None => {
+                slot.outcome = Some(next);
+                return &mut slot.resources;
+            }
+            // Only some of the repetitions have succeeded.
+            Some(earlier) if (*earlier == Outcome::Success) != (next == Outcome::Success) => {
+                let error = if next == Outcome::Success { earlier } else { &next };
+                slot.outcome = Some(Outcome::InDoubt(error.code().to_owned()));
+            }
+            Some(_) => {}
+        }
+        &mut []
     }
 
-    /// Sets the result of all resources that have none.
+    /// Sets the result of all resources that get none of their own.
     pub fn other_results(&mut self, error_code: i16) {
-        let open = self.0.values_mut().flatten().filter(|resource| resource.outcome == Outcome::Interrupted);
-        open.for_each(|resource| resource.outcome = outcome(error_code));
+        self.other_result = Some(error_code);
     }
 
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.slots.is_empty()
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.bytes
     }
 }
 
@@ -103,7 +161,16 @@ pub struct AuditedChange {
     audit: Audit,
     results: &'static dyn Results,
     /// `None` when nothing is left to record.
-    pending: Mutex<Option<(Event, Resources)>>,
+    pending: Mutex<Option<Pending>>,
+}
+
+struct Pending {
+    event: Event,
+    resources: Resources,
+    /// Whether the client has any of the rights that were checked.
+    has_right: bool,
+    /// The error code for a right that it lacks.
+    denial: Option<ErrorCode>,
 }
 
 impl AuditedChange {
@@ -113,24 +180,52 @@ impl AuditedChange {
         resources: Resources,
         results: &'static dyn Results,
     ) -> AuditedChange {
-        AuditedChange { audit, results, pending: Mutex::new(Some((event, resources))) }
+        let pending = Pending { event, resources, has_right: false, denial: None };
+        AuditedChange { audit, results, pending: Mutex::new(Some(pending)) }
+    }
+
+    /// Notes the result of a check of the client's rights.
+    pub fn checked(&self, result: Result<(), ErrorCode>) {
+        if let Some(pending) = &mut *self.pending.lock() {
+            pending.has_right |= result.is_ok();
+            pending.denial = pending.denial.or(result.err());
+        }
     }
 
     /// Leaves out the resources that have a result in the response of another node's controller, which has recorded them.
     pub fn leave_to_controller(&self, response: &dyn Any) {
-        self.pending.lock().take_if(|(_, resources)| {
+        self.pending.lock().take_if(|Pending { resources, .. }| {
             self.results.apply(response, resources);
-            resources.0.retain(|_, found| found.iter().any(|it| it.outcome == Outcome::Interrupted));
+            resources.slots.retain(|_, slot| slot.outcome.is_none());
             resources.is_empty()
         });
     }
 
     pub fn finish(&self, response: Option<&dyn Any>) {
-        let Some((event, mut resources)) = self.pending.lock().take() else { return };
+        let Some(Pending { mut event, mut resources, has_right, denial }) = self.pending.lock().take() else {
+            return;
+        };
         if let Some(response) = response {
             self.results.apply(response, &mut resources);
         }
-        self.audit.change(Event { resources: resources.0.into_values().flatten().collect(), ..event });
+        let other = match (resources.other_result, denial) {
+            // Version 0 of ElectLeaders has no field for the error of a request for all partitions.
+            (Some(0), Some(denial)) => outcome(denial.code()),
+            (code, _) => code.map_or(Outcome::Interrupted, outcome),
+        };
+        for slot in resources.slots.into_values() {
+            for mut resource in slot.resources {
+                if resource.outcome == Outcome::Interrupted {
+                    resource.outcome = slot.outcome.as_ref().unwrap_or(&other).clone();
+                }
+                // Such a client has changed nothing, and must not use the memory for changes.
+                if !has_right && let Outcome::InDoubt(code) = resource.outcome {
+                    resource.outcome = Outcome::Failed(code);
+                }
+                event.resources.push(resource);
+            }
+        }
+        self.audit.change(event);
     }
 }
 

@@ -65,6 +65,8 @@ pub struct Access {
     pub request_memory: RequestMemory,
     /// The same for other nodes, with limits of the same size.
     pub node_request_memory: RequestMemory,
+    /// Memory of the audit events of running requests.
+    pub audit_memory: RequestMemory,
     /// `klamm.max.response.bytes`
     pub response_max: usize,
 }

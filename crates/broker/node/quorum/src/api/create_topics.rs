@@ -54,8 +54,9 @@ pub static AUDIT: Description<CreateTopicsRequest> = Description {
                 .with("replicas", Some(replicas).filter(|replicas| !replicas.is_empty()))
                 .with("settings", settings(ConfigResourceType::Topic, configs))
                 .with("is_restored", topic.restored().map(|_| true));
-            resources.add(resource);
+            resources.add(resource)?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.topics {

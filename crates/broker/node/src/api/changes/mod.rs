@@ -12,9 +12,12 @@ pub mod rights;
 pub mod settings;
 pub mod topics;
 
+use std::hash::Hash;
+
 use klamm_audit::Resource;
 use klamm_base::Uuid;
 use klamm_node_host::Common;
+use klamm_node_host::request::RequestContext;
 use serde_json::Value;
 
 fn partition(topic: &str, index: i32) -> Resource {
@@ -24,6 +27,11 @@ fn partition(topic: &str, index: i32) -> Resource {
 /// The name of a topic, or its id if it has none.
 fn name_of(common: &Common, id: Uuid) -> String {
     common.image.get().topics.name(id).map_or_else(|| id.to_string(), ToString::to_string)
+}
+
+/// Counts that this user at this address does something, and returns how often they have done it before in this hour.
+fn occur(common: &Common, context: &RequestContext, what: impl Hash) -> u8 {
+    common.host.audit.occur((context.connection.principal(), context.connection.client_address, what))
 }
 
 /// Null for an empty list, which the event then leaves out.

@@ -17,8 +17,10 @@ pub static UPDATE_FEATURES: Description<UpdateFeaturesRequest> = Description {
     activity: Activity::Update,
     resources: |request, _, _, resources| {
         for update in request.feature_updates.iter().filter(|_| !request.validate_only) {
-            resources.add(Resource::new("feature", &update.feature).with("level", update.max_version_level));
+            resources
+                .add(Resource::new("feature", &update.feature).with("level", update.max_version_level))?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for result in &response.results {
@@ -46,7 +48,8 @@ pub static ADD_VOTER: Description<AddRaftVoterRequest> = Description {
         let listeners =
             listed(request.listeners.iter().map(|it| format!("{}://{}:{}", it.name, it.host, it.port)));
         let voter = node(request.voter_id).with("directory_id", request.voter_directory_id.to_string());
-        resources.add(voter.with("listeners", listeners));
+        resources.add(voter.with("listeners", listeners))?;
+        Ok(())
     },
     results: |response, resources| resources.other_results(response.error_code),
 };
@@ -54,7 +57,8 @@ pub static ADD_VOTER: Description<AddRaftVoterRequest> = Description {
 pub static REMOVE_VOTER: Description<RemoveRaftVoterRequest> = Description {
     activity: Activity::Delete,
     resources: |request, _, _, resources| {
-        resources.add(node(request.voter_id).with("directory_id", request.voter_directory_id.to_string()));
+        resources.add(node(request.voter_id).with("directory_id", request.voter_directory_id.to_string()))?;
+        Ok(())
     },
     results: |response, resources| resources.other_results(response.error_code),
 };

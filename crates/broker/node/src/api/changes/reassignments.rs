@@ -4,7 +4,7 @@ use klamm_audit::HIDDEN;
 use klamm_audit::{Activity, Resource};
 use klamm_metadata::image::ConfigResourceType;
 use klamm_node_host::api::Description;
-use klamm_node_host::audit::change::{Resources, settings};
+use klamm_node_host::audit::change::{Resources, TooLarge, settings};
 use klamm_wire::AlterPartitionReassignmentsRequest;
 use klamm_wire::link::{LinkCommand, LinkDefinition, LinkProperty};
 use serde_json::Value;
@@ -26,9 +26,10 @@ pub static ALTER: Description<AlterPartitionReassignmentsRequest> = Description 
                 let resource = partition(&topic.name, asked.partition_index)
                     .with("action", if asked.replicas.is_some() { "move" } else { "cancel" })
                     .with("replicas", asked.replicas.clone());
-                resources.add_at(&topic.name, asked.partition_index, resource);
+                resources.add_at(&topic.name, asked.partition_index, resource)?;
             }
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.responses {
@@ -43,33 +44,34 @@ pub static ALTER: Description<AlterPartitionReassignmentsRequest> = Description 
     },
 };
 
-fn link(command: &LinkCommand, resources: &mut Resources) {
+fn link(command: &LinkCommand, resources: &mut Resources) -> Result<(), TooLarge> {
     if command.validate_only {
-        return;
+        return Ok(());
     }
     let action = action(command.action);
     let mut link = Resource::new("link", &command.link.name).with("action", action);
     if matches!(command.action, LinkCommand::CREATE | LinkCommand::SET) {
         link = with_definition(link, &command.definition);
     }
-    resources.add_at("", i32::MIN, link);
+    resources.add_at("", i32::MIN, link)?;
     let of_link = |resource: Resource| resource.with("link", &*command.link.name).with("action", action);
     for topic in &command.topics {
         let resource = Resource::new("topic", &topic.name)
             .with("settings", shown(ConfigResourceType::Topic, &topic.configs))
             .with("end_offsets", listed(topic.cut_ends.iter().copied()));
-        resources.add_at(&topic.name, OF_LINK, of_link(resource));
+        resources.add_at(&topic.name, OF_LINK, of_link(resource))?;
     }
     for group in &command.groups {
         let resource = Resource::new("group", &group.name)
             .with("settings", shown(ConfigResourceType::Group, &group.configs))
             .with("removed", listed(group.removed_configs.iter().cloned()));
-        resources.add_at(&group.name, OF_LINK, of_link(resource));
+        resources.add_at(&group.name, OF_LINK, of_link(resource))?;
     }
     for it in &command.acls {
         let codes = [it.resource_type, it.pattern_type, it.operation, it.permission_type];
-        resources.add_at("", 0, of_link(acl("acl", &it.resource_name, &it.principal, &it.host, codes)));
+        resources.add_at("", 0, of_link(acl("acl", &it.resource_name, &it.principal, &it.host, codes)))?;
     }
+    Ok(())
 }
 
 fn shown(of: ConfigResourceType, properties: &[LinkProperty]) -> Value {

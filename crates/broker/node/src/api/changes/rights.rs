@@ -4,7 +4,7 @@ use klamm_audit::{Activity, Resource};
 use klamm_node_admin::security::token_requests::token_with;
 use klamm_node_host::Common;
 use klamm_node_host::api::Description;
-use klamm_node_host::audit::change::Resources;
+use klamm_node_host::audit::change::{Resources, TooLarge};
 use klamm_security::acl::{Operation, PatternType, Permission, ResourceType};
 use klamm_wire::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, CreateDelegationTokenRequest, DeleteAclsRequest,
@@ -40,8 +40,9 @@ pub static CREATE_ACLS: Description<CreateAclsRequest> = Description {
     resources: |request, _, _, resources| {
         for (position, it) in (0..).zip(&request.creations) {
             let codes = [it.resource_type, it.resource_pattern_type, it.operation, it.permission_type];
-            resources.add_at("", position, acl("acl", &it.resource_name, &it.principal, &it.host, codes));
+            resources.add_at("", position, acl("acl", &it.resource_name, &it.principal, &it.host, codes))?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for (position, result) in (0..).zip(&response.results) {
@@ -57,14 +58,19 @@ pub static DELETE_ACLS: Description<DeleteAclsRequest> = Description {
             let codes = [it.resource_type_filter, it.pattern_type_filter, it.operation, it.permission_type];
             let [name, principal, host] = [&it.resource_name_filter, &it.principal_filter, &it.host_filter]
                 .map(|text| text.as_deref().unwrap_or("<any>"));
-            resources.add_at("", position, acl("acl_filter", name, principal, host, codes));
+            resources.add_at("", position, acl("acl_filter", name, principal, host, codes))?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for (position, result) in (0..).zip(&response.filter_results) {
             for it in &result.matching_acls {
                 let codes = [it.resource_type, it.pattern_type, it.operation, it.permission_type];
-                resources.add_at("", position, acl("acl", &it.resource_name, &it.principal, &it.host, codes));
+                resources.add_affected(
+                    "",
+                    position,
+                    acl("acl", &it.resource_name, &it.principal, &it.host, codes),
+                );
             }
             resources.result("", position, result.error_code);
         }
@@ -83,11 +89,12 @@ pub static ALTER_USERS: Description<AlterUserScramCredentialsRequest> = Descript
             Resource::new("user", name).with("action", action).with("mechanism", mechanism)
         };
         for it in &request.deletions {
-            resources.add(user(&it.name, it.mechanism, "delete"));
+            resources.add(user(&it.name, it.mechanism, "delete"))?;
         }
         for it in &request.upsertions {
-            resources.add(user(&it.name, it.mechanism, "set_password").with("iterations", it.iterations));
+            resources.add(user(&it.name, it.mechanism, "set_password").with("iterations", it.iterations))?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for result in &response.results {
@@ -105,13 +112,15 @@ pub static CREATE_TOKEN: Description<CreateDelegationTokenRequest> = Description
         };
         let renewers =
             request.renewers.iter().map(|it| format!("{}:{}", it.principal_type, it.principal_name));
-        resources.add(Resource::new("token", "").with("principal", owner).with("renewers", listed(renewers)));
+        resources
+            .add(Resource::new("token", "").with("principal", owner).with("renewers", listed(renewers)))?;
+        Ok(())
     },
     results: |response, resources| {
         for token in resources.result("", 0, response.error_code) {
             token.name = response.token_id.clone();
+            token.set("expiry_ms", (response.error_code == 0).then_some(response.expiry_timestamp_ms));
         }
-        expiry(response.error_code, response.expiry_timestamp_ms, resources);
     },
 };
 
@@ -127,8 +136,8 @@ pub static EXPIRE_TOKEN: Description<ExpireDelegationTokenRequest> = Description
     results: |response, resources| expiry(response.error_code, response.expiry_timestamp_ms, resources),
 };
 
-fn token(common: &Common, hmac: &[u8], resources: &mut Resources) {
-    resources.add_at("", 0, Resource::new("token", token_with(common, hmac).unwrap_or_default()));
+fn token(common: &Common, hmac: &[u8], resources: &mut Resources) -> Result<(), TooLarge> {
+    resources.add_at("", 0, Resource::new("token", token_with(common, hmac).unwrap_or_default()))
 }
 
 fn expiry(error_code: i16, expiry_ms: i64, resources: &mut Resources) {

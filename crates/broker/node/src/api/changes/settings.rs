@@ -1,6 +1,7 @@
 //! Changes of settings and quotas.
 
 use klamm_audit::{Activity, Resource};
+use klamm_base::ErrorCode;
 use klamm_metadata::image::ConfigResourceType;
 use klamm_node_host::api::Description;
 use klamm_node_host::audit::change::settings;
@@ -38,8 +39,9 @@ pub static REPLACE: Description<AlterConfigsRequest> = Description {
                 &asked.resource_name,
                 asked.resource_type.into(),
                 resource.with("removes_others", true),
-            );
+            )?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for result in &response.responses {
@@ -61,8 +63,9 @@ pub static ALTER: Description<IncrementalAlterConfigsRequest> = Description {
                 .with("removed", listed(with(DELETE).map(|config| config.name.clone())))
                 .with("appended", values(APPEND))
                 .with("subtracted", values(SUBTRACT));
-            resources.add_at(&asked.resource_name, asked.resource_type.into(), resource);
+            resources.add_at(&asked.resource_name, asked.resource_type.into(), resource)?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for result in &response.responses {
@@ -81,12 +84,17 @@ pub static ALTER_QUOTAS: Description<AlterClientQuotasRequest> = Description {
             let resource = Resource::new("quota", name)
                 .with("settings", Some(Map::from_iter(set)).filter(|set| !set.is_empty()))
                 .with("removed", listed(entry.ops.iter().filter(|it| it.remove).map(|it| it.key.clone())));
-            resources.add(resource);
+            resources.add(resource)?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for entry in &response.entries {
             let name = entity(entry.entity.iter().map(|it| (&it.entity_type, &it.entity_name)));
+            // The response has only the error of a repeated entity, although its first entry is applied.
+            if resources.count(&name, 0) > 1 && entry.error_code == ErrorCode::InvalidRequest.code() {
+                resources.result(&name, 0, ErrorCode::None.code());
+            }
             resources.result(&name, 0, entry.error_code);
         }
     },

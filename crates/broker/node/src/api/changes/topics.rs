@@ -12,7 +12,7 @@ use klamm_wire::{
     ElectLeadersRequest, WriteTxnMarkersRequest,
 };
 
-use super::{listed, name_of, partition};
+use super::{listed, name_of, occur, partition};
 
 pub static DELETE: Description<DeleteTopicsRequest> = Description {
     activity: Activity::Delete,
@@ -20,12 +20,13 @@ pub static DELETE: Description<DeleteTopicsRequest> = Description {
         let named = request.topics.iter().filter_map(|topic| topic.name.as_ref());
         for name in named.chain(&request.topic_names) {
             let id = common.image.get().topics.id(name).map(|id| id.to_string());
-            resources.add(Resource { id, ..Resource::new("topic", name) });
+            resources.add(Resource { id, ..Resource::new("topic", name) })?;
         }
         for id in request.topics.iter().filter(|topic| topic.name.is_none()).map(|topic| topic.topic_id) {
             let topic = Resource { id: Some(id.to_string()), ..Resource::new("topic", name_of(common, id)) };
-            resources.add_at(id.to_string(), BY_ID, topic);
+            resources.add_at(id.to_string(), BY_ID, topic)?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.responses {
@@ -47,8 +48,9 @@ pub static CREATE_PARTITIONS: Description<CreatePartitionsRequest> = Description
                 Resource::new("topic", &topic.name)
                     .with("partitions", topic.count)
                     .with("replicas", replicas),
-            );
+            )?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.results {
@@ -59,13 +61,21 @@ pub static CREATE_PARTITIONS: Description<CreatePartitionsRequest> = Description
 
 pub static DELETE_RECORDS: Description<DeleteRecordsRequest> = Description {
     activity: Activity::Delete,
-    resources: |request, _, _, resources| {
+    resources: |request, common, context, resources| {
         for topic in &request.topics {
+            // Kafka Streams purges these topics twice a minute.
+            let is_routine = topic.name.ends_with("-repartition") && !common.host.audit.covers(&topic.name);
+            if is_routine && occur(common, context, ("purge", &topic.name)) > 0 {
+                continue;
+            }
             for asked in &topic.partitions {
-                let resource = partition(&topic.name, asked.partition_index).with("offset", asked.offset);
-                resources.add_at(&topic.name, asked.partition_index, resource);
+                let resource = partition(&topic.name, asked.partition_index)
+                    .with("offset", asked.offset)
+                    .with("omits_further", is_routine.then_some(true));
+                resources.add_at(&topic.name, asked.partition_index, resource)?;
             }
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.topics {
@@ -83,7 +93,7 @@ pub static ELECT_LEADERS: Description<ElectLeadersRequest> = Description {
     resources: |request, _, _, resources| {
         let election = if request.election_type == 0 { "preferred" } else { "unclean" };
         if request.topic_partitions.is_none() {
-            resources.add_at("", 0, Resource::cluster().with("election", election));
+            resources.add_at("", 0, Resource::cluster().with("election", election))?;
         }
         for topic in request.topic_partitions.iter().flatten() {
             for &index in &topic.partitions {
@@ -91,22 +101,20 @@ pub static ELECT_LEADERS: Description<ElectLeadersRequest> = Description {
                     &topic.topic,
                     index,
                     partition(&topic.topic, index).with("election", election),
-                );
+                )?;
             }
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.replica_election_results {
             for result in &topic.partition_result {
                 // Only the response names the partitions of a request for all.
-                if resources.result(&topic.topic, result.partition_id, result.error_code).is_empty() {
-                    resources.add_at(
-                        &topic.topic,
-                        result.partition_id,
-                        partition(&topic.topic, result.partition_id),
-                    );
-                    resources.result(&topic.topic, result.partition_id, result.error_code);
+                let index = result.partition_id;
+                if resources.count(&topic.topic, index) == 0 {
+                    resources.add_affected(&topic.topic, index, partition(&topic.topic, index));
                 }
+                resources.result(&topic.topic, index, result.error_code);
             }
         }
         resources.other_results(response.error_code);
@@ -123,7 +131,7 @@ pub static ALTER_LOG_DIRS: Description<AlterReplicaLogDirsRequest> = Description
                         &topic.name,
                         index,
                         partition(&topic.name, index).with("log_dir", &*dir.path),
-                    );
+                    )?;
                 }
             }
         }
@@ -133,8 +141,9 @@ pub static ALTER_LOG_DIRS: Description<AlterReplicaLogDirsRequest> = Description
                 .with("action", if stray.action == DELETE_STRAY { "delete" } else { "restore" })
                 .with("log_dir", &*stray.log_dir)
                 .with("topic", (stray.topic_id != Uuid::ZERO).then(|| name_of(common, stray.topic_id)));
-            resources.add_at("", -1, resource);
+            resources.add_at("", -1, resource)?;
         }
+        Ok(())
     },
     results: |response, resources| {
         for topic in &response.results {
@@ -151,7 +160,7 @@ pub static WRITE_MARKERS: Description<WriteTxnMarkersRequest> = Description {
     activity: Activity::Update,
     resources: |request, common, context, resources| {
         if is_of_coordinator(common, context) {
-            return;
+            return Ok(());
         }
         for marker in &request.markers {
             for topic in &marker.topics {
@@ -159,10 +168,11 @@ pub static WRITE_MARKERS: Description<WriteTxnMarkersRequest> = Description {
                     let resource = partition(&topic.name, index)
                         .with("producer_id", marker.producer_id)
                         .with("marker", if marker.transaction_result { "commit" } else { "abort" });
-                    resources.add_at(format!("{} {}", marker.producer_id, topic.name), index, resource);
+                    resources.add_at(format!("{} {}", marker.producer_id, topic.name), index, resource)?;
                 }
             }
         }
+        Ok(())
     },
     results: |response, resources| {
         for marker in &response.markers {
