@@ -133,6 +133,7 @@ pub fn check_files(settings: &Settings) -> Vec<String> {
         .chain(klamm_assembly::check_validation(settings))
         .chain(klamm_assembly::check_console(settings))
         .chain(klamm_assembly::check_rest(settings))
+        .chain(klamm_assembly::check_audit(settings))
         .chain(klamm_assembly::check_store(settings))
         .collect()
 }

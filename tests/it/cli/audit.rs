@@ -51,7 +51,7 @@ fn the_log_tells_who_has_touched_a_topic_and_has_no_secret() {
         audit("--topic payments --operation create")[0]["resources"][0]["data"]["settings"]["retention.ms"],
         "5000000"
     );
-    assert_eq!(columns(&audit("--topic other"), &["/api/operation"]), ["CreateTopics"]);
+    assert_eq!(columns(&audit("--topic oth*"), &["/api/operation"]), ["CreateTopics"]);
     assert_eq!(columns(&audit("--resource carol"), &["/resources/0/data/action"])[0], "set_password");
     assert_eq!(
         columns(&audit("--by User:app --kind login"), &["/status", "/src_endpoint/ip"])[0],
@@ -91,5 +91,9 @@ fn a_search_reads_mixed_output_and_warns_of_what_it_cannot_show() {
         "{}",
         ran.stderr
     );
+    let start = r#"{"time":1,"metadata":{"event_code":"start","log_name":"node-1"},"class_uid":6002}"#;
+    let of_docker = serde_json::json!({"log": start.replace(":1,", ":2,")});
+    let ran = shell.run_with_input("audit -", format!("{start}\n{of_docker}"));
+    assert!(ran.stderr.contains("has no stop before its start"), "{}", ran.stderr);
     assert!(shell.fails("audit missing.log").contains("cannot read missing.log"));
 }

@@ -97,9 +97,11 @@ impl Audit {
     pub fn failed_login(&self, client: &Client, mechanism: &str, cause: &str) {
         let Some(log) = &self.0 else { return };
         let summary = || ocsf::login(&Client::new(client.service, "", client.address), "", Some(OMITTED));
-        // Rules against guessing count events, so repetitions are written too.
         let owner = log.hasher.hash_one((client.service, client.address));
-        log.refuse(owner, None, &|| ocsf::login(client, mechanism, Some(cause)), &summary);
+        // Rules against guessing count events, so only the repetitions of failures without a user are merged.
+        let has_user = client.principal.split_once(':').is_some_and(|(_, user)| !user.is_empty());
+        let key = (!has_user).then(|| log.hasher.hash_one((owner, &client.listener, cause)));
+        log.refuse(owner, key, &|| ocsf::login(client, mechanism, Some(cause)), &summary);
     }
 
     /// Records that a client reads or writes records. The caller checks that the log [covers](Audit::covers) the topic.
@@ -186,7 +188,7 @@ impl fmt::Debug for Audit {
 
 /// What tells clients apart. The client id does not, because many applications choose a random one.
 fn identity(client: &Client) -> impl Hash {
-    (client.service, &client.principal, client.address)
+    (client.service, &client.principal, client.address, &client.token_id)
 }
 
 impl Log {

@@ -31,13 +31,23 @@ pub struct Client {
     pub application: Option<String>,
     /// Whether another node has passed the request on.
     pub is_forwarded: bool,
+    /// Set if the client has used a delegation token, which another user may have created. It is empty if it is unknown.
+    pub token_id: Option<String>,
 }
 
 impl Client {
     pub fn new(service: Service, user: &str, address: IpAddr) -> Client {
         let principal = if user.is_empty() { String::new() } else { format!("User:{user}") };
         let address = address.to_canonical();
-        Client { service, principal, address, listener: None, application: None, is_forwarded: false }
+        Client {
+            service,
+            principal,
+            address,
+            listener: None,
+            application: None,
+            is_forwarded: false,
+            token_id: None,
+        }
     }
 }
 

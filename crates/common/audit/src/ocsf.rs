@@ -21,8 +21,8 @@ const OTHER: u32 = 99;
 const TEXT_MAX: usize = 2 << 10;
 /// Maximum size of the details of one resource.
 const DETAILS_MAX: usize = 256 << 10;
-/// Size of the resources at which a further line begins. Log shippers drop or cut long lines.
-const RESOURCES_MAX: usize = 16 << 10;
+/// Size of the resources at which a further line begins. By default, rsyslog cuts lines at 8 KiB.
+const RESOURCES_MAX: usize = 4 << 10;
 
 /// The process that writes a log.
 pub struct Origin {
@@ -72,9 +72,10 @@ impl Entry {
         let _ = writeln!(out, r#"{LINE_START}{time_ms},"metadata":{},{members}}}"#, one_line(&metadata));
     }
 
-    /// The number in a line of [`Entry::write_line`].
-    pub fn sequence_of(line: &[u8]) -> Option<u64> {
-        serde_json::from_slice::<Value>(line).ok()?["metadata"]["sequence"].as_u64()
+    /// The number in a line of [`Entry::write_line`], if the process with this name has written it.
+    pub fn sequence_of(line: &[u8], name: &str) -> Option<u64> {
+        let event: Value = serde_json::from_slice(line).ok()?;
+        event["metadata"]["sequence"].as_u64().filter(|_| event["metadata"]["log_name"] == name)
     }
 
     /// The same event as a count of its repetitions.
@@ -210,7 +211,10 @@ fn about(client: &Client) -> Value {
         object["dst_endpoint"] = json!({"name": listener});
     }
     if client.is_forwarded {
-        object["unmapped"] = json!({"is_forwarded": true});
+        object["unmapped"]["is_forwarded"] = true.into();
+    }
+    if let Some(id) = &client.token_id {
+        object["unmapped"]["delegation_token"] = (if id.is_empty() { "unknown" } else { id }).into();
     }
     object
 }

@@ -128,7 +128,7 @@ fn padding_does_not_hide_a_change_and_lines_stay_short() {
     padded.resources.splice(0..0, vec![failed; 2_000]);
     rig.audit.change(padded);
     let lines = rig.lines();
-    assert!(lines.len() < 1 << 20 && lines.lines().all(|line| line.len() < 32 << 10));
+    assert!(lines.len() < 1 << 20 && lines.lines().all(|line| line.len() < 8 << 10));
     let first: Value = serde_json::from_str(lines.lines().next().unwrap()).unwrap();
     assert_eq!(first["resources"][0], json!({"type": "topic", "name": "orders", "data": {"result": "OK"}}));
     assert_eq!((&first["status"], &first["metadata"]["is_truncated"]), (&json!("Partial"), &json!(true)));

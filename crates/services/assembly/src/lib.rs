@@ -23,7 +23,7 @@ mod store_probe;
 mod supervision;
 mod thread_dump;
 
-pub use boot::{available_memory, serve};
+pub use boot::{available_memory, check_audit, serve};
 pub use console::check_console;
 pub use fault::ServerFault;
 pub use klamm_process::signals::{NOHUP_VARIABLE, StoppedBy};

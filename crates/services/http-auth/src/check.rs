@@ -18,14 +18,18 @@ pub async fn identify(
     options: &AccessOptions,
     cluster: &Cluster,
 ) -> Result<Identity, LoginFault> {
-    let mut cause = "no mechanism takes this kind of credentials".to_owned();
+    // A user may be known to only one of the mechanisms, so no single cause is the true one.
+    let mut causes = Vec::new();
     for login in options.mechanisms.iter().filter_map(|mechanism| credentials.login(*mechanism)) {
         match check(login, credentials, &options.authority, cluster).await {
-            Err(LoginFault::Refused(why)) => cause = why,
+            Err(LoginFault::Refused(why)) => causes.push(why),
             result => return result,
         }
     }
-    Err(LoginFault::Refused(cause))
+    if causes.is_empty() {
+        causes.push("no mechanism takes this kind of credentials".to_owned());
+    }
+    Err(LoginFault::Refused(causes.join("; ")))
 }
 
 async fn check(

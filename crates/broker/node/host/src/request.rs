@@ -58,7 +58,8 @@ pub struct Connection {
     principal: RwLock<Principal>,
     /// The client may only send requests about its authentication.
     must_authenticate: AtomicBool,
-    is_token_authenticated: AtomicBool,
+    /// The delegation token with which the client has logged in.
+    token_id: Mutex<Option<String>>,
     /// State of the authentication; `None` on listeners without SASL.
     pub sasl: Option<Box<SaslState>>,
     /// Name of the listener, for example `PLAINTEXT`. Responses contain the addresses of brokers on this listener.
@@ -100,7 +101,7 @@ impl Connection {
         Connection {
             principal: RwLock::new(principal),
             must_authenticate: AtomicBool::new(false),
-            is_token_authenticated: AtomicBool::new(false),
+            token_id: Mutex::default(),
             sasl: None,
             listener,
             role,
@@ -166,6 +167,7 @@ impl Connection {
             // An Envelope does not say which listener the client has used.
             listener: (!self.is_forwarded).then(|| self.listener.to_string()),
             is_forwarded: self.is_forwarded,
+            token_id: self.token_id.lock().clone(),
             ..Client::new(service, "", self.client_address)
         }
     }
@@ -183,11 +185,12 @@ impl Connection {
 
     /// Whether the client has logged in with a delegation token of its principal.
     pub fn is_token_authenticated(&self) -> bool {
-        self.is_token_authenticated.load(Ordering::Acquire)
+        self.token_id.lock().is_some()
     }
 
-    pub fn set_token_authenticated(&self, is_token: bool) {
-        self.is_token_authenticated.store(is_token, Ordering::Release);
+    /// The id is empty if it is unknown: an Envelope only says whether there is a token.
+    pub fn set_token(&self, token_id: Option<String>) {
+        *self.token_id.lock() = token_id;
     }
 
     /// Whether the next frame must have a token of SASL. After SaslHandshake in version 0, it has no header and may begin

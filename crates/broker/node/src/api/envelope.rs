@@ -52,7 +52,7 @@ pub async fn handle(
     let own = &context.connection;
     let mut connection = Connection::new(principal, own.listener.clone(), own.role, client_address);
     connection.is_forwarded = true;
-    connection.set_token_authenticated(is_token);
+    connection.set_token(is_token.then(String::new));
     match serve(broker.clone(), Arc::new(connection), frame, context.now).await {
         RequestOutcome::Reply(reply) if is_not_controller(key, &reply) => refuse(ErrorCode::NotController),
         RequestOutcome::Reply(Reply { mut bytes, .. }) => {

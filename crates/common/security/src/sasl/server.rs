@@ -82,8 +82,8 @@ pub enum ServerStep {
 pub struct Identity {
     /// Name of the principal, whose type is `User`.
     pub name: String,
-    /// The client has used a delegation token of this user.
-    pub is_token: bool,
+    /// Set if the client has used a delegation token of this user.
+    pub token_id: Option<String>,
     /// When the credential expires, in milliseconds since 1970.
     pub expires_ms: Option<i64>,
 }
@@ -91,7 +91,7 @@ pub struct Identity {
 impl Identity {
     /// A user whose credential does not expire.
     pub fn user(name: impl Into<String>) -> Identity {
-        Identity { name: name.into(), is_token: false, expires_ms: None }
+        Identity { name: name.into(), token_id: None, expires_ms: None }
     }
 }
 

@@ -135,7 +135,7 @@ fn a_delegation_token_authenticates_its_owner_until_it_expires() {
     let Ok(Progress::Authenticated { identity, lifetime_ms, .. }) = token("valid", "aG1hYw==") else {
         panic!("refused")
     };
-    assert_eq!((identity.name.as_str(), identity.is_token, lifetime_ms), ("alice", true, 5_000));
+    assert_eq!((identity.name.as_str(), identity.token_id.is_some(), lifetime_ms), ("alice", true, 5_000));
     for (id, hmac) in [("valid", "b3RoZXI="), ("old", "aG1hYw=="), ("alice", "alice-secret")] {
         assert_eq!(token(id, hmac).expect_err(id).message, INVALID);
     }

@@ -18,7 +18,7 @@ use tracing::{error, info};
 
 use crate::logging::now_ms;
 use output::Output;
-pub use output::is_standard_output;
+pub use output::file_of;
 
 const LOGGER: &str = "klamm.audit";
 /// Time between two syncs, and between two attempts after a failure.
@@ -50,7 +50,9 @@ impl AuditWriter {
             return Ok(AuditWriter { audit: Audit::default(), thread: None });
         }
         let refusal = |error: io::Error| format!("{LOG_SETTING}: cannot write {target}: {error}");
-        let (output, sequence) = output::open(target).map_err(refusal)?;
+        let file = file_of(target).map_err(refusal)?;
+        let target = &file.as_ref().map_or_else(|| "stdout".to_owned(), |file| file.display().to_string());
+        let (output, sequence) = output::open(file, name).map_err(refusal)?;
         let (wake, woken) = mpsc::sync_channel(1);
         let waker = wake.clone();
         let audit = Audit::new(topics, || now_ms() as i64, move || _ = waker.try_send(()));

@@ -23,29 +23,48 @@ pub trait Output: Send {
     fn sync(&mut self) -> io::Result<()>;
 }
 
-/// Whether this value of `klamm.audit.log` names no file.
-pub fn is_standard_output(target: &str) -> bool {
-    target.eq_ignore_ascii_case("stdout") || target == "/dev/stdout"
+/// The absolute path that a value of `klamm.audit.log` names; `None` for standard output. It creates nothing.
+///
+/// # Errors
+/// It cannot be a regular file.
+pub fn file_of(target: &str) -> io::Result<Option<PathBuf>> {
+    let word = target.to_ascii_lowercase();
+    if matches!(word.as_str(), "stdout" | "/dev/stdout") {
+        return Ok(None);
+    }
+    let is_no_path =
+        matches!(word.as_str(), "stderr" | "true" | "false" | "on" | "off") || word.starts_with('~');
+    // Opening a named pipe would wait for its reader, and a device must not be renamed.
+    if is_no_path || fs::metadata(target).is_ok_and(|found| !found.is_file()) {
+        return Err(io::Error::other("it is not the path of a regular file; name a file, or stdout"));
+    }
+    // Links are resolved, because the hourly renaming is meant for the file itself.
+    let path = std::path::absolute(target)?;
+    let existing = path.ancestors().find(|it| it.exists()).unwrap_or(&path);
+    if existing != path && !existing.is_dir() {
+        return Err(io::Error::other(format!("{} is not a folder", existing.display())));
+    }
+    let missing = path.components().skip(existing.components().count());
+    Ok(Some(fs::canonicalize(existing)?.components().chain(missing).collect()))
 }
 
-/// Also returns the number of the last event that an earlier process has written there, or 0.
-pub fn open(target: &str) -> io::Result<(Box<dyn Output>, u64)> {
-    if is_standard_output(target) {
+/// Also returns the number of the last event that a process with this `name` has written there, or 0.
+pub fn open(file: Option<PathBuf>, name: &str) -> io::Result<(Box<dyn Output>, u64)> {
+    let Some(path) = file else {
         return Ok((Box::new(StandardOutput(io::stdout().as_fd().try_clone_to_owned()?.into())), 0));
-    }
-    // Opening a named pipe would wait for its reader, and a device must not be renamed.
-    if fs::metadata(target).is_ok_and(|found| !found.is_file()) || target.eq_ignore_ascii_case("stderr") {
-        return Err(io::Error::other("it is not a regular file; name a file, or stdout"));
-    }
-    // The hourly renaming is meant for the file, and not for a link to it.
-    let path = fs::canonicalize(target).or_else(|_| std::path::absolute(target))?;
+    };
     let folder = path.parent().unwrap_or(&path).to_owned();
-    DirBuilder::new().recursive(true).mode(0o750).create(&folder)?;
+    create_folder(&folder)?;
     let file = HourlyFile::open(path.clone(), HourlyFile::PRIVATE, now_ms())?;
     let tail = tail(&path)?;
-    let sequence = tail.rsplit(|byte| *byte == b'\n').find_map(Entry::sequence_of).unwrap_or(0);
+    let sequence =
+        tail.rsplit(|byte| *byte == b'\n').find_map(|line| Entry::sequence_of(line, name)).unwrap_or(0);
     let is_torn = tail.last().is_some_and(|byte| *byte != b'\n');
     Ok((Box::new(Files { file, folder, is_torn, is_new: true }), sequence))
+}
+
+fn create_folder(folder: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o750).create(folder)
 }
 
 fn tail(path: &Path) -> io::Result<Vec<u8>> {
@@ -70,6 +89,9 @@ impl Output for Files {
         if self.is_torn {
             self.file.file().write_all(b"\n")?;
             self.is_torn = false;
+        }
+        if !self.folder.exists() {
+            create_folder(&self.folder)?;
         }
         let ended = match self.file.follow_path(now_ms)? {
             None => self.file.roll(now_ms)?,

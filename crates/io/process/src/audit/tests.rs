@@ -15,7 +15,7 @@ fn writer(output: Box<dyn Output>, sequence: u64) -> Writer {
 }
 
 fn file_writer(path: &Path) -> Writer {
-    let (output, sequence) = output::open(path.to_str().unwrap()).unwrap();
+    let (output, sequence) = output::open(file_of(path.to_str().unwrap()).unwrap(), "node-1").unwrap();
     writer(output, sequence)
 }
 
@@ -25,7 +25,7 @@ fn log_in(writer: &Writer, user: &str) {
 
 /// The numbers of the lines; `None` for a line that is no event.
 fn numbers(bytes: &[u8]) -> Vec<Option<u64>> {
-    bytes.split_inclusive(|byte| *byte == b'\n').map(Entry::sequence_of).collect()
+    bytes.split_inclusive(|byte| *byte == b'\n').map(|line| Entry::sequence_of(line, "node-1")).collect()
 }
 
 /// The numbers in all files whose names begin like this. An hour may begin during a test.
@@ -60,7 +60,7 @@ fn a_file_that_was_renamed_or_deleted_gets_a_successor() {
     writer.turn(true);
     assert_eq!(numbers_in(dir.path(), "rotated"), [Some(1)]);
     assert_eq!(numbers(&fs::read(&path).unwrap()), [Some(2)]);
-    fs::remove_file(&path).unwrap();
+    fs::remove_dir_all(dir.path()).unwrap();
     log_in(&writer, "b");
     writer.turn(true);
     assert_eq!(numbers(&fs::read(&path).unwrap()), [Some(3)]);
@@ -68,7 +68,7 @@ fn a_file_that_was_renamed_or_deleted_gets_a_successor() {
 
 #[test]
 fn what_is_no_regular_file_is_refused() {
-    for target in ["/dev/null", "/", "stderr"] {
+    for target in ["/dev/null", "/", "stderr", "true", "~/a.log"] {
         let refusal = AuditWriter::start(target, TopicPatterns::default(), "n").err().unwrap();
         assert!(refusal.starts_with("klamm.audit.log: ") && refusal.contains("regular file"), "{refusal}");
     }

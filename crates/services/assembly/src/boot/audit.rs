@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use klamm_audit::LOG_SETTING;
-use klamm_process::audit::{AuditWriter, is_standard_output};
+use klamm_process::audit::{AuditWriter, file_of};
 use klamm_settings::Settings;
 use tracing::warn;
 
@@ -17,17 +17,27 @@ const METADATA_DIR: &str = "__cluster_metadata-0";
 const OTHERS_READ: u32 = 0o004;
 const OTHERS_ENTER: u32 = 0o001;
 
-/// The directories of `settings` must be absolute.
+/// Why the audit log cannot be opened, as far as that shows without creating it.
+pub fn check_audit(settings: &Settings) -> Option<String> {
+    let target = Some(&settings.observing.audit_log).filter(|target| !target.is_empty())?;
+    let file = match file_of(target) {
+        Ok(file) => file?,
+        Err(error) => return Some(format!("{LOG_SETTING}: cannot write {target}: {error}")),
+    };
+    let log_dirs = settings.log.dirs.iter().chain([&settings.metadata.log_dir]);
+    let mut log_dirs = log_dirs.flat_map(|dir| fs::canonicalize(dir).or_else(|_| std::path::absolute(dir)));
+    let dir = log_dirs.find(|dir| file.starts_with(dir))?;
+    Some(format!(
+        "{LOG_SETTING}: {target} is in the log directory {}, which is only for partitions; choose another folder",
+        dir.display()
+    ))
+}
+
 pub fn start(settings: &Settings) -> Result<AuditWriter, ServerFault> {
-    let target = &settings.observing.audit_log;
-    let file = std::path::absolute(target).ok().filter(|_| !is_standard_output(target));
-    let mut log_dirs = settings.log.dirs.iter().chain([&settings.metadata.log_dir]);
-    if let Some(dir) = log_dirs.find(|dir| file.as_ref().is_some_and(|file| file.starts_with(dir))) {
-        return Err(ServerFault::Security(format!(
-            "{LOG_SETTING}: {target} is in the log directory {}, which is only for partitions; choose another folder",
-            dir.display()
-        )));
+    if let Some(line) = check_audit(settings) {
+        return Err(ServerFault::Security(line));
     }
+    let target = &settings.observing.audit_log;
     let name = format!("node-{}", settings.identity.node_id);
     AuditWriter::start(target, settings.observing.audit_topics.clone(), &name).map_err(ServerFault::Security)
 }

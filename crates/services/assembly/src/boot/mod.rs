@@ -46,6 +46,7 @@ use crate::rest::BoundRest;
 use crate::security::NodeSecurity;
 use crate::store::{self, StoreThread};
 use crate::thread_dump::{self, ThreadDumps};
+pub use audit::check_audit;
 use controlled_shutdown::{LIFECYCLE_LOGGER, WAITING_LOG_DELAY};
 use http_services::{HttpServices, StatusTasks, stop_serving};
 use klamm_process::signals::{StopSignals, StoppedBy};

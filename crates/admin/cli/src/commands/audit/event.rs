@@ -1,5 +1,6 @@
 //! The fields of an event of the audit log, and what it is about.
 
+use klamm_audit::TopicPatterns;
 use serde_json::Value;
 
 pub struct Event {
@@ -11,7 +12,8 @@ pub struct Event {
 /// What a search asks for.
 #[derive(Clone, Copy)]
 pub enum Wanted<'a> {
-    Topic(&'a str),
+    /// The text of the flag, and the same as a pattern.
+    Topic(&'a str, &'a TopicPatterns),
     Group(&'a str),
     Any(&'a str),
 }
@@ -76,6 +78,18 @@ impl Event {
         self.text(&["/api/operation", "/metadata/event_code"])
     }
 
+    /// Whether the name of the operation or of its activity, such as `Read`, has this text.
+    pub fn has_operation(&self, text: &str) -> bool {
+        let text = text.to_lowercase();
+        self.operation().to_lowercase().contains(&text)
+            || self.text(&["/activity_name"]).to_lowercase() == text
+    }
+
+    /// Identifies the writer.
+    pub fn process(&self) -> String {
+        format!("{} on {}", self.log_name(), self.text(&["/metadata/log_provider"]))
+    }
+
     /// A denied change is a denial too.
     pub fn is_of_kind(&self, kind: &str) -> bool {
         self.text(&["/metadata/event_code"]) == kind
@@ -101,21 +115,23 @@ impl Event {
     }
 
     pub fn rows(&self) -> Vec<Row<'_>> {
-        let times = match self.count() {
-            1.. if self.json["count"].is_u64() && !self.is_of_kind("lost") => {
-                format!("repeated={} ", self.count())
-            }
-            _ => String::new(),
-        };
+        let repeated = self.json["count"].as_u64().filter(|_| !self.is_of_kind("lost"));
+        let token = self.json["unmapped"]["delegation_token"].as_str();
+        let notes = repeated
+            .map(|count| format!("repeated={count} "))
+            .into_iter()
+            .chain(token.map(|id| format!("token={id} ")));
+        let notes = String::from_iter(notes);
         let row = |resource: String, result, details: &str| Row {
             event: self,
             resource,
             result,
-            details: format!("{times}{details}").trim_end().to_owned(),
+            details: format!("{notes}{details}").trim_end().to_owned(),
         };
         if self.resources().is_empty() {
             let details = self.text(&["/message", "/status_detail", "/auth_protocol"]);
-            return vec![row(String::new(), if self.is_success() { "OK" } else { "FAILED" }, details)];
+            let process = if self.json["app"].is_object() { self.log_name() } else { "" };
+            return vec![row(process.to_owned(), if self.is_success() { "OK" } else { "FAILED" }, details)];
         }
         let is_selected = |at: &usize| self.selected.as_ref().is_none_or(|selected| selected.contains(at));
         let selected = self.resources().iter().enumerate().filter(|(at, _)| is_selected(at));
@@ -131,31 +147,50 @@ impl Wanted<'_> {
     fn matches(self, resource: &Value) -> bool {
         let data = &resource["data"];
         let name = resource["name"].as_str().unwrap_or_default();
-        let (kind, wanted) = match self {
-            Wanted::Topic(wanted) => ("topic", wanted),
-            Wanted::Group(wanted) => ("group", wanted),
+        match self {
+            Wanted::Group(wanted) => concerns(resource, "group", wanted, &|name| name == wanted),
+            Wanted::Topic(wanted, pattern) => {
+                let settings = &data["settings"];
+                match resource["type"].as_str().unwrap_or_default() {
+                    "subject" => name
+                        .strip_suffix("-key")
+                        .or(name.strip_suffix("-value"))
+                        .is_some_and(|it| pattern.matches(it)),
+                    "connector" => {
+                        let lists = ["topic", "topics", "kafka.topic"]
+                            .into_iter()
+                            .filter_map(|it| settings[it].as_str());
+                        lists.flat_map(|list| list.split(',')).any(|topic| pattern.matches(topic.trim()))
+                    }
+                    // These settings are the defaults of all topics.
+                    "cluster" | "node" => {
+                        settings.as_object().is_some_and(|all| all.keys().any(|it| it.starts_with("log.")))
+                    }
+                    _ => concerns(resource, "topic", wanted, &|name| pattern.matches(name)),
+                }
+            }
             Wanted::Any(wanted) => {
                 let principal = format!("User:{}", wanted.strip_prefix("User:").unwrap_or(wanted));
                 let is_owner =
                     resource["type"] == "quota" && name.split(',').any(|it| it == format!("user={wanted}"));
                 let is_named = ["topic", "group", "link"].iter().any(|field| data[field] == wanted);
-                return name == wanted
+                name == wanted
                     || resource["uid"] == wanted
                     || data["principal"] == principal
                     || is_owner
-                    || is_named;
+                    || is_named
             }
-        };
-        match resource["type"].as_str().unwrap_or_default() {
-            "acl" | "acl_filter" if data["resource_type"] == kind.to_uppercase() => {
-                match data["pattern"].as_str() {
-                    Some("PREFIXED") => wanted.starts_with(name),
-                    _ => name == wanted || name == "*",
-                }
-            }
-            "subject" if kind == "topic" => matches!(name.strip_prefix(wanted), Some("-key" | "-value")),
-            found => (found == kind && name == wanted) || data[kind] == wanted,
         }
+    }
+}
+
+/// Whether a resource is a wanted topic or group, belongs to one, or is an ACL for one.
+fn concerns(resource: &Value, kind: &str, wanted: &str, is_wanted: &dyn Fn(&str) -> bool) -> bool {
+    let data = &resource["data"];
+    let name = resource["name"].as_str().unwrap_or_default();
+    match data["resource_type"] == kind.to_uppercase() {
+        true => is_wanted(name) || name == "*" || (data["pattern"] == "PREFIXED" && wanted.starts_with(name)),
+        false => (resource["type"] == kind && is_wanted(name)) || data[kind].as_str().is_some_and(is_wanted),
     }
 }
 

@@ -5,10 +5,12 @@
 mod event;
 mod read;
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
 use clap::Args;
+use klamm_audit::TopicPatterns;
 use serde_json::Value;
 
 use crate::context::Context;
@@ -34,16 +36,16 @@ pub struct Flags {
     /// Only what came from this IP address
     #[arg(long, value_name = "ADDRESS")]
     from: Option<IpAddr>,
-    /// Only what concerns this topic, its ACLs or its schemas
-    #[arg(long, value_name = "NAME")]
-    topic: Option<String>,
+    /// Only what concerns this topic: also its ACLs, schemas, connectors and defaults; * stands for any text
+    #[arg(long, value_name = "NAME", value_parser = topic)]
+    topic: Option<(String, TopicPatterns)>,
     /// Only what concerns this group or its ACLs
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
     /// Only what concerns anything with this name, such as a user, a link or a connector
     #[arg(long, value_name = "NAME")]
     resource: Option<String>,
-    /// Only operations whose names contain this text, such as delete
+    /// Only operations whose names contain this text, or those that create, read, update or delete
     #[arg(long, value_name = "TEXT")]
     operation: Option<String>,
     /// Only these kinds of events
@@ -63,6 +65,11 @@ pub struct Flags {
     limit: u32,
 }
 
+fn topic(text: &str) -> Result<(String, TopicPatterns), String> {
+    let pattern = TopicPatterns::parse(&[text.to_owned()]);
+    Ok((text.to_owned(), pattern.ok_or("no topic has such a name; --resource takes any text")?))
+}
+
 impl Flags {
     fn is_in_time(&self, event: &Event) -> bool {
         self.since.is_none_or(|since| since <= event.time_ms())
@@ -71,17 +78,16 @@ impl Flags {
 
     /// Returns the event if it matches, with only the resources that were asked for.
     fn select(&self, mut event: Event) -> Option<Event> {
-        let contains = |text: &String| event.operation().to_lowercase().contains(&text.to_lowercase());
         let matches = self.is_in_time(&event)
             && self
                 .by
                 .as_deref()
                 .is_none_or(|user| user.strip_prefix("User:").unwrap_or(user) == event.user())
             && self.from.is_none_or(|address| event.address().parse() == Ok(address.to_canonical()))
-            && self.operation.as_ref().is_none_or(contains)
+            && self.operation.as_ref().is_none_or(|text| event.has_operation(text))
             && (self.kind.is_empty() || self.kind.iter().any(|kind| event.is_of_kind(kind)))
             && !(self.failed && event.is_success());
-        let topic = self.topic.as_deref().map(Wanted::Topic);
+        let topic = self.topic.as_ref().map(|(text, pattern)| Wanted::Topic(text, pattern));
         let group = self.group.as_deref().map(Wanted::Group);
         let any = self.resource.as_deref().map(Wanted::Any);
         let wanted = Vec::from_iter([topic, group, any].into_iter().flatten());
@@ -99,10 +105,18 @@ pub fn run(flags: &Flags, context: &Context) -> Done {
     };
     let mut lost = 0;
     let mut warnings = Vec::new();
-    for file in &flags.files {
+    let mut starts_and_stops = Vec::new();
+    // Patterns of the shell often overlap.
+    let mut seen = BTreeSet::new();
+    for file in
+        flags.files.iter().filter(|file| seen.insert(file.canonicalize().unwrap_or_else(|_| file.into())))
+    {
         warnings.extend(read::events(file, &mut |event| {
             if event.is_of_kind("lost") && flags.is_in_time(&event) {
                 lost += event.count();
+            }
+            if event.is_of_kind("start") || event.is_of_kind("stop") {
+                starts_and_stops.push((event.process(), event.time_ms(), event.is_of_kind("start")));
             }
             events.extend(flags.select(event));
             if events.len() >= 2 * limit {
@@ -111,6 +125,7 @@ pub fn run(flags: &Flags, context: &Context) -> Done {
         })?);
     }
     keep_latest(&mut events);
+    warnings.extend(crashes(starts_and_stops, flags.since.unwrap_or(i64::MIN)));
     if lost > 0 {
         warnings.push(format!("{} were lost in this time; --kind lost shows when", count(lost, "event")));
     }
@@ -125,6 +140,18 @@ pub fn run(flags: &Flags, context: &Context) -> Done {
         table(page, &events);
         page.warn_all(&warnings);
     })
+}
+
+/// A warning for each start that follows another one. The events are a process, a time, and whether it has started.
+fn crashes(mut events: Vec<(String, i64, bool)>, since_ms: i64) -> Vec<String> {
+    events.sort();
+    let warning = |[(before, _, had_started), (process, time_ms, has_started)]: &[(String, i64, bool); 2]| {
+        let is_crash = before == process && *had_started && *has_started && since_ms <= *time_ms;
+        is_crash.then(|| {
+            format!("{process} has no stop before its start at {}, so events may be missing", time(*time_ms))
+        })
+    };
+    events.array_windows().filter_map(warning).collect()
 }
 
 fn table(page: &mut Page, events: &[Event]) {
@@ -144,7 +171,5 @@ fn table(page: &mut Page, events: &[Event]) {
         .column("RESOURCE", |row| text(&row.resource))
         .column("RESULT", |row| text(row.result).tone_if(row.result != "OK", Tone::Warning))
         .column("DETAILS", |row| text(&row.details));
-    page.names(std::collections::BTreeSet::from_iter(
-        events.iter().map(Event::user).filter(|it| !it.is_empty()),
-    ));
+    page.names(BTreeSet::from_iter(events.iter().map(Event::user).filter(|it| !it.is_empty())));
 }

@@ -24,17 +24,18 @@ pub fn events(path: &Path, found: &mut dyn FnMut(Event)) -> Result<Option<String
     let mut lines = 0;
     let mut events = 0;
     let mut damaged = Vec::new();
-    while input.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line).map_err(unreadable)? > 0 {
-        lines += 1;
-        let text = String::from_utf8_lossy(&line);
-        match json_of(&text).map(|json| (serde_json::from_str(json), json.starts_with(LINE_START))) {
-            Some((Ok(json), _)) => {
-                events += Event::new(json).map(&mut *found).iter().count();
-            }
-            Some((Err(_), true)) => damaged.push(lines),
-            _ => {}
-        }
+    loop {
         line.clear();
+        match input.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) {
+            Ok(0) => break,
+            Ok(_) => lines += 1,
+            // A compressed file may be cut off. Its first events and the other files still count.
+            Err(error) => return Ok(Some(format!("cannot read {name} after line {lines}: {error}"))),
+        }
+        match event_in(&String::from_utf8_lossy(&line)) {
+            Ok(event) => events += event.map(&mut *found).iter().count(),
+            Err(Damaged) => damaged.push(lines),
+        }
     }
     Ok(match damaged.first() {
         Some(first) => {
@@ -42,6 +43,20 @@ pub fn events(path: &Path, found: &mut dyn FnMut(Event)) -> Result<Option<String
         }
         None => (events == 0 && lines > 0).then(|| format!("{name} has no event of an audit log")),
     })
+}
+
+/// A line begins like an event, but is no JSON.
+struct Damaged;
+
+fn event_in(line: &str) -> std::result::Result<Option<Event>, Damaged> {
+    let Some(text) = json_of(line) else { return Ok(None) };
+    match serde_json::from_str::<serde_json::Value>(text) {
+        // Docker's own files wrap each line like this.
+        Ok(ref json) if let Some(inner) = json["log"].as_str() => event_in(inner),
+        Ok(json) => Ok(Event::new(json)),
+        Err(_) if text.starts_with(LINE_START) => Err(Damaged),
+        Err(_) => Ok(None),
+    }
 }
 
 fn open(path: &Path) -> io::Result<Box<dyn BufRead>> {

@@ -10,6 +10,7 @@ use crate::cluster::words::{duration, numbered};
 
 /// Maximum difference between the clocks of two nodes that gives no warning.
 const SKEW_MS_MAX: i64 = 5_000;
+const AUDIT_LOG: &str = "klamm.audit.log";
 
 pub fn find(state: &ClusterState) -> Vec<Problem> {
     let mut problems = clocks(&state.health);
@@ -17,6 +18,7 @@ pub fn find(state: &ClusterState) -> Vec<Problem> {
     problems.extend(
         state.without_listener().into_iter().map(|(id, listener)| without_listener(state, id, listener)),
     );
+    problems.extend(without_audit_log(&state.health));
     if let Some(controller) = state.quorum.as_ref().and_then(|quorum| state.health_of(quorum.leader)) {
         problems.extend(settings(controller, &state.health));
     }
@@ -74,7 +76,7 @@ fn without_listener(state: &ClusterState, id: i32, listener: &str) -> Problem {
 fn settings(controller: &NodeHealth, nodes: &[NodeHealth]) -> Vec<Problem> {
     let mut differing: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for node in nodes {
-        for own in node.controller_settings.iter().filter(|own| own.is_set) {
+        for own in node.controller_settings.iter().filter(|own| own.is_set && own.name != AUDIT_LOG) {
             let applied =
                 controller.controller_settings.iter().find(|it| it.name == own.name && it.value != own.value);
             if let Some(applied) = applied {
@@ -83,9 +85,6 @@ fn settings(controller: &NodeHealth, nodes: &[NodeHealth]) -> Vec<Problem> {
         }
     }
     let problems = differing.into_iter().map(|((name, own, applied), nodes)| {
-        if name == "klamm.audit.log" {
-            return without_audit_log(controller.node_id, &nodes);
-        }
         let is_weakened = match name.as_str() {
             "default.replication.factor" => applied.parse::<i32>().ok() < own.parse().ok(),
             "unclean.leader.election.enable" => applied == "true",
@@ -107,13 +106,18 @@ fn settings(controller: &NodeHealth, nodes: &[NodeHealth]) -> Vec<Problem> {
     problems.collect()
 }
 
-fn without_audit_log(controller: i32, auditing: &[i32]) -> Problem {
-    let title = "The active controller has no audit log".to_owned();
-    let evidence = format!(
-        "klamm.audit.log is set on {}, but not on node {controller}. Only that node records changes of topics, ACLs, users \
-         and settings.",
-        numbered("node", auditing)
-    );
+/// Each node records only what it does itself, so the log of a cluster is complete only if all nodes have one.
+fn without_audit_log(nodes: &[NodeHealth]) -> Option<Problem> {
+    let is_audited =
+        |node: &&NodeHealth| node.controller_settings.iter().any(|it| it.name == AUDIT_LOG && it.is_set);
+    nodes.iter().find(is_audited)?;
+    let lacking = Vec::from_iter(nodes.iter().filter(|node| !is_audited(node)).map(|node| node.node_id));
+    if lacking.is_empty() {
+        return None;
+    }
+    let title = format!("There is no audit log on {}", numbered("node", &lacking));
+    let evidence =
+        "Other nodes have one, but each node records only the requests that it carries out itself.";
     let action = "Set klamm.audit.log on all brokers and controllers.";
-    Warning.problem("settings_differ", title, evidence, action).caused_by([controller])
+    Some(Warning.problem("settings_differ", title, evidence.to_owned(), action).caused_by(lacking))
 }

@@ -298,3 +298,13 @@ fn a_replication_factor_that_the_controller_lacks_is_a_warning() {
     state.quorum.as_mut().unwrap().leader = 2;
     assert!(blamed(state).is_empty());
 }
+
+#[test]
+fn nodes_that_lack_the_audit_log_of_the_others_are_a_warning() {
+    let mut state = reporting(3);
+    for (node, is_set) in state.health.iter_mut().zip([true, true, false]) {
+        let (name, value) = ("klamm.audit.log".to_owned(), is_set.to_string());
+        node.controller_settings.push(klamm_wire::health::ControllerSetting { name, value, is_set });
+    }
+    assert_eq!(blamed(state), ["settings_differ [3]"]);
+}

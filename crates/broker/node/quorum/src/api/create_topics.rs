@@ -44,7 +44,7 @@ pub static API: Api<MetadataManager> = Api {
 /// The other descriptions are in `klamm_node`. This one also serves the automatic creation of topics.
 pub static AUDIT: Description<CreateTopicsRequest> = Description {
     activity: Activity::Create,
-    resources: |request, _, _, resources| {
+    resources: |request, _, context, resources| {
         for topic in request.topics.iter().filter(|_| !request.validate_only) {
             let configs = topic.configs.iter().map(|config| (&*config.name, config.value.as_deref()));
             let replicas = Vec::from_iter(topic.assignments.iter().map(|it| it.broker_ids.clone()));
@@ -53,6 +53,10 @@ pub static AUDIT: Description<CreateTopicsRequest> = Description {
                 .with("replication_factor", topic.replication_factor)
                 .with("replicas", Some(replicas).filter(|replicas| !replicas.is_empty()))
                 .with("settings", settings(ConfigResourceType::Topic, configs))
+                .with(
+                    "caused_by",
+                    Some(context.api_key).filter(|key| *key != ApiKey::CreateTopics).map(ApiKey::name),
+                )
                 .with("is_restored", topic.restored().map(|_| true));
             resources.add(resource)?;
         }

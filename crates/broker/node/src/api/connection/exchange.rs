@@ -34,13 +34,11 @@ pub fn take_token(
     let accepted = sasl.change(|session| match session.token(token, now.mono, around)? {
         Progress::Challenge(token) => Ok(Accepted { token: Some(token), lifetime_ms: 0 }),
         Progress::Authenticated { last_token, identity, lifetime_ms } => {
-            connection.set_token_authenticated(identity.is_token);
+            connection.set_token(identity.token_id);
             connection.authenticated(Principal::user(identity.name));
             let audit = &metadata.common.host.audit;
             if audit.is_on() {
-                let mechanism = session.mechanism().map_or("", Mechanism::name);
-                let proof = if identity.is_token { " with a delegation token" } else { "" };
-                audit.login(&connection.client(), &format!("{mechanism}{proof}"));
+                audit.login(&connection.client(), session.mechanism().map_or("", Mechanism::name));
             }
             Ok(Accepted { token: last_token, lifetime_ms })
         }

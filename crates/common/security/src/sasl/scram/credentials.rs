@@ -56,8 +56,11 @@ impl Credentials {
         let cause = match around.accounts.token(id) {
             Some(token) if token.expiry_ms > around.now_ms => {
                 let credential = self.token_credential(&token, invented.salt);
-                let identity =
-                    Identity { name: token.owner_name, is_token: true, expires_ms: Some(token.expiry_ms) };
+                let identity = Identity {
+                    name: token.owner_name,
+                    token_id: Some(id.to_owned()),
+                    expires_ms: Some(token.expiry_ms),
+                };
                 return Found { credential, identity: Ok(identity) };
             }
             Some(_) => "expired",

@@ -46,6 +46,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "security/authorization", arguments: &[], variables: &[] },
     },
     Step {
+        name: "audit",
+        meaning: "each change, login and use of a topic gives one valid event without secrets",
+        group: Group::Clients,
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Klamm],
+        seconds: 60,
+        run: Run::Suite { folder: "security/audit", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "quotas",
         meaning: "real clients are throttled as by Kafka",
         group: Group::Clients,
