@@ -343,8 +343,8 @@ fn authorizer(settings: &Settings, host: &Host) -> OnceLock<Box<dyn Authorizer>>
     }
 }
 
-/// An event needs about 600 bytes for each partition, which is much more than its request. With the default settings,
-/// this is enough for a request with 150,000 partitions.
+/// An event needs up to 1 KiB for each partition, which is much more than its request. With the default settings,
+/// this is enough for a request with 100,000 partitions.
 fn audit_memory(limits: &LimitSettings) -> RequestMemory {
     let max = limits.decoded_requests.saturating_mul(4);
     RequestMemory::new(max, 0, usize::try_from(max).unwrap_or(usize::MAX))

@@ -104,10 +104,15 @@ fn a_client_without_rights_causes_only_failures() {
 #[test]
 fn a_request_whose_event_would_need_too_much_memory_is_refused() {
     let (mut sim, _) = audited();
-    let partitions = vec![Default::default(); 500_000];
-    let topics = vec![offset_delete::OffsetDeleteRequestTopic { name: "t".to_owned(), partitions }];
-    let request = OffsetDeleteRequest { group_id: "g".to_owned(), topics };
-    let closed = stranger().try_call::<_, OffsetDeleteResponse>(&mut sim, ApiKey::OffsetDelete, 0, &request);
+    let mut delete = |count| {
+        let partition = |partition_index| offset_delete::OffsetDeleteRequestPartition { partition_index };
+        let partitions = (0..count).map(partition).collect();
+        let topics = vec![offset_delete::OffsetDeleteRequestTopic { name: "t".to_owned(), partitions }];
+        let request = OffsetDeleteRequest { group_id: "g".to_owned(), topics };
+        stranger().try_call::<_, OffsetDeleteResponse>(&mut sim, ApiKey::OffsetDelete, 0, &request)
+    };
+    assert!(delete(100_000).is_ok());
+    let closed = delete(500_000);
     assert!(
         matches!(closed, Err(CloseReason::TooMuchMemory { needed, .. }) if needed < 200 << 20),
         "{closed:?}"

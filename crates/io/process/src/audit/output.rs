@@ -3,8 +3,9 @@
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::{DirBuilderExt, FileExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, FileTypeExt};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use klamm_audit::Entry;
 
@@ -12,6 +13,10 @@ use crate::logging::{HourlyFile, now_ms};
 
 /// Size of the end of an existing file in which its last event is searched.
 const TAIL_BYTES: u64 = 1 << 20;
+/// Number of unread bytes in a pipe above which events wait. That is a quarter of its usual size.
+const PIPE_BYTES_MAX: u64 = 16 << 10;
+/// Time after which such a wait counts as a failure.
+const PIPE_WAIT_MAX: Duration = Duration::from_secs(2);
 
 pub trait Output: Send {
     /// Returns true if the next write goes to another file than the last one.
@@ -51,7 +56,7 @@ pub fn file_of(target: &str) -> io::Result<Option<PathBuf>> {
 /// Also returns the number of the last event that a process with this `name` has written there, or 0.
 pub fn open(file: Option<PathBuf>, name: &str) -> io::Result<(Box<dyn Output>, u64)> {
     let Some(path) = file else {
-        return Ok((Box::new(StandardOutput(io::stdout().as_fd().try_clone_to_owned()?.into())), 0));
+        return Ok((Box::new(StandardOutput::new(io::stdout().as_fd().try_clone_to_owned()?.into())?), 0));
     };
     let folder = path.parent().unwrap_or(&path).to_owned();
     create_folder(&folder)?;
@@ -118,7 +123,16 @@ impl Output for Files {
 }
 
 /// A descriptor of its own, because the buffer of [`io::Stdout`] would hide how much was written.
-struct StandardOutput(File);
+pub struct StandardOutput {
+    file: File,
+    is_pipe: bool,
+}
+
+impl StandardOutput {
+    pub fn new(file: File) -> io::Result<StandardOutput> {
+        Ok(StandardOutput { is_pipe: file.metadata()?.file_type().is_fifo(), file })
+    }
+}
 
 impl Output for StandardOutput {
     fn prepare(&mut self, _: u64) -> io::Result<bool> {
@@ -128,8 +142,18 @@ impl Output for StandardOutput {
     /// Writes one line at a time under the lock of the ordinary log, so that their lines do not mix.
     fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
         let line = lines.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
+        // A full pipe would block the ordinary log, and with it the threads that serve clients.
+        let patience = Instant::now() + PIPE_WAIT_MAX;
+        while self.is_pipe
+            && rustix::io::ioctl_fionread(&self.file).is_ok_and(|unread| unread > PIPE_BYTES_MAX)
+        {
+            if Instant::now() >= patience {
+                return Err(io::Error::new(io::ErrorKind::WouldBlock, "nothing reads it"));
+            }
+            std::thread::sleep(Duration::from_millis(2));
+        }
         let _ordinary_log = io::stdout().lock();
-        self.0.write(line)
+        self.file.write(line)
     }
 
     fn sync(&mut self) -> io::Result<()> {

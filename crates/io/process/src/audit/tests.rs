@@ -111,3 +111,16 @@ fn a_full_disk_tears_no_line_and_loses_nothing_that_fits_into_memory() {
     assert!(writer.audit.trouble().is_none());
     assert_eq!(numbers(&disk.0.lock().unwrap().0), [1, 2, 3, 4].map(Some));
 }
+
+/// Only Linux tells the writer of a pipe how much is unread.
+#[cfg(target_os = "linux")]
+#[test]
+fn events_leave_room_for_the_ordinary_log_in_a_pipe_without_a_reader() {
+    let (reader, pipe) = io::pipe().unwrap();
+    let output = output::StandardOutput::new(std::os::fd::OwnedFd::from(pipe).into()).unwrap();
+    let mut writer = writer(Box::new(output), 0);
+    (0..80).for_each(|number| log_in(&writer, &number.to_string()));
+    writer.turn(true);
+    assert!(writer.audit.trouble().is_some_and(|it| it.cause.contains("nothing reads it")));
+    assert!(rustix::io::ioctl_fionread(&reader).unwrap() < 20 << 10);
+}
