@@ -51,7 +51,7 @@ fn cases() -> Vec<(&'static str, usize, usize, Request)> {
 pub fn run(klamm: &Path, home: &Path) -> io::Result<bool> {
     println!("{:<18} {:>13} {:>13} {:>13}", "", FIGURES[0], FIGURES[1], FIGURES[2]);
     let plain = measure(klamm, home, false)?;
-    let audited = measure(klamm, home, true)?;
+    let audited = measure(klamm, &home.join("audited"), true)?;
     let mut passed = true;
     for (name, counts) in &plain {
         println!("{name:<18} {:>13.0} {:>13.1} {:>13.1}", counts[0], counts[1], counts[2]);
