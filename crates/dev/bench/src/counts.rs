@@ -16,6 +16,8 @@ use crate::server::Server;
 /// A case, and its limits for the three counts; `#` begins a comment.
 const LIMITS: &str = include_str!("../counts.txt");
 const FIGURES: [&str; 3] = ["instructions", "system calls", "allocations"];
+/// Number of times that each case is counted. The least count is reported, because a node's periodic work adds to some.
+const ROUNDS: usize = 3;
 /// The cases that are repeated with an audit log, which costs the same for each partition of a request.
 const AUDITED: [&str; 3] = ["produce-1k", "produce-and-fetch", "spread-1000"];
 
@@ -78,13 +80,20 @@ fn measure(klamm: &Path, home: &Path, is_audited: bool) -> io::Result<Vec<(&'sta
     let mut connection = Connection::open(server.port())?;
     let cases = cases().into_iter().filter(|(name, ..)| !is_audited || AUDITED.contains(name));
     let mut measured = Vec::new();
-    for (dump, (name, partitions, times, request)) in (1..).zip(cases) {
+    let mut dump = 0;
+    for (name, partitions, times, request) in cases {
         connection.create(name, partitions, 1, &[])?;
         // The first request creates files and buffers.
         request(&mut connection, name, 0)?;
-        let counts =
-            count(&server, dump, || (1..=times).try_for_each(|at| request(&mut connection, name, at)))?;
-        measured.push((name, counts.map(|count| count as f64 / times as f64)));
+        let mut least = [u64::MAX; 3];
+        for round in 0..ROUNDS {
+            dump += 1;
+            let mut numbers = round * times + 1..=(round + 1) * times;
+            let counts =
+                count(&server, dump, || numbers.try_for_each(|at| request(&mut connection, name, at)))?;
+            least = std::array::from_fn(|figure| least[figure].min(counts[figure]));
+        }
+        measured.push((name, least.map(|count| count as f64 / times as f64)));
     }
     Ok(measured)
 }

@@ -79,7 +79,7 @@ pub struct Connection {
     /// The time of the locks that the client has last acquired in a share session; 0 before.
     pub share_lock_ms: AtomicU32,
     pub produce_order: ProduceOrder,
-    pub(crate) used_topics: Mutex<UsedTopics>,
+    pub(crate) used_topics: UsedTopics,
     fetches_many: AtomicBool,
     is_of_follower: AtomicBool,
     /// The latest Fetch of the metadata log that had to wait.
@@ -113,7 +113,7 @@ impl Connection {
             share_number: AtomicU64::new(0),
             share_lock_ms: AtomicU32::new(0),
             produce_order: ProduceOrder::default(),
-            used_topics: Mutex::default(),
+            used_topics: UsedTopics::default(),
             fetches_many: AtomicBool::new(false),
             is_of_follower: AtomicBool::new(false),
             fetch_wait: Mutex::default(),

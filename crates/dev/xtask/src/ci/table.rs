@@ -108,7 +108,7 @@ const BEFORE_SUITES: &[Step] = &[
         meaning: "instructions, system calls and allocations for each request",
         group: Group::Fixed,
         needs: &[Need::Klamm, Need::Valgrind],
-        seconds: 70,
+        seconds: 100,
         run: Run::Alone(&["xtask", "bench", "--counts"]),
     },
     Step {

@@ -83,14 +83,14 @@ pub struct Call<'a> {
     pub common: &'a Common,
     pub context: &'a RequestContext,
     authorization: Authorization,
-    /// Set if the request may be a change, and the audit log is on.
-    description: Option<&'static dyn Describe>,
+    /// Set if the request may be a change, and the audit log is on; with the memory of its event. The box keeps the futures
+    /// of all other requests small.
+    audited: Option<Box<(&'static dyn Describe, Held<'a>)>>,
     /// `None` if the request uses no quota.
     pub usage: Option<&'a Usage<'a>>,
     body: Reader,
     /// Memory of the decoded body, charged until the response exists.
     held: Held<'a>,
-    held_for_audit: Option<Held<'a>>,
 }
 
 impl<'a> Call<'a> {
@@ -106,11 +106,10 @@ impl<'a> Call<'a> {
             common,
             context,
             authorization,
-            description,
+            audited: description.map(|it| Box::new((it, common.access.audit_memory.begin()))),
             usage,
             body,
             held: common.request_memory_of(&context.connection).begin(),
-            held_for_audit: None,
         }
     }
 
@@ -125,8 +124,7 @@ impl<'a> Call<'a> {
         if !self.held.take(needed) {
             return Err(Undecoded::TooMuchMemory { needed });
         }
-        if let Some(description) = self.description {
-            let held = self.held_for_audit.insert(self.common.access.audit_memory.begin());
+        if let Some((description, held)) = self.audited.as_deref_mut() {
             let begun = description.begin(&message, self.common, self.context, held);
             if let Some(change) = begun.map_err(|needed| Undecoded::TooMuchMemory { needed })? {
                 self.context.change.get_or_init(|| Arc::new(change));

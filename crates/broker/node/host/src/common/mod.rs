@@ -205,7 +205,7 @@ impl Common {
 
     fn audit_access(&self, context: &RequestContext, activity: Activity, topic_id: Uuid, name: &str) {
         let connection = &context.connection;
-        let is_first = connection.used_topics.lock().insert(topic_id, activity, context.now.wall_ms);
+        let is_first = connection.used_topics.insert(topic_id, activity, context.now.wall_ms);
         if is_first && !connection.is_own && self.host.audit.covers(name) {
             let mut topic = klamm_audit::Resource::new("topic", name);
             topic.id = Some(topic_id.to_string());
