@@ -64,7 +64,7 @@ pub enum Noun {
     /// Limit what users, client ids and addresses may use
     #[command(subcommand)]
     Quota(quota::Verb),
-    /// Search audit logs: who has touched a topic, and what a user has done
+    /// Search audit logs by user, topic, group or time
     #[command(after_help = audit::EXAMPLES)]
     Audit(audit::Flags),
     /// Manage the subjects of a Schema Registry

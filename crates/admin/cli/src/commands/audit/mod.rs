@@ -30,7 +30,7 @@ pub struct Flags {
     /// The audit logs of any nodes, also compressed with gzip; - is standard input
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Only what this user has done
+    /// Only the events of this user
     #[arg(long, value_name = "USER")]
     by: Option<String>,
     /// Only what came from this IP address
