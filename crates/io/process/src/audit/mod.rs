@@ -10,7 +10,7 @@ mod tests;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, Receiver, SyncSender};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
 use klamm_audit::{Audit, LOG_SETTING, Origin, TopicPatterns};
@@ -77,7 +77,9 @@ impl Drop for AuditWriter {
         if let Some(Running { is_stopping, wake, ended }) = self.thread.take() {
             is_stopping.store(true, Ordering::Release);
             let _ = wake.try_send(());
-            let _ = ended.recv_timeout(STOP_TIME_MAX);
+            if ended.recv_timeout(STOP_TIME_MAX) == Err(RecvTimeoutError::Timeout) {
+                error!(target: LOGGER, "a write to the audit log hangs, so its last events are lost");
+            }
         }
     }
 }

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use klamm_audit::Entry;
+use tracing::error;
 
+use super::LOGGER;
 use crate::logging::{HourlyFile, now_ms};
 
 /// Size of the end of an existing file in which its last event is searched.
@@ -36,6 +38,10 @@ pub fn file_of(target: &str) -> io::Result<Option<PathBuf>> {
     let word = target.to_ascii_lowercase();
     if matches!(word.as_str(), "stdout" | "/dev/stdout") {
         return Ok(None);
+    }
+    // A Connect worker opens the log before it resolves the placeholders of its settings.
+    if target.contains("${") {
+        return Err(io::Error::other("it has a placeholder that is not resolved; write the path itself"));
     }
     let is_no_path =
         matches!(word.as_str(), "stderr" | "true" | "false" | "on" | "off") || word.starts_with('~');
@@ -104,8 +110,10 @@ impl Output for Files {
         };
         let Some(ended) = ended else { return Ok(false) };
         self.is_new = true;
-        // If this fails, nothing can be repaired, and the new file must still be used.
-        let _ = ended.sync_data();
+        // A repetition would not help, and the new file must still be used.
+        if let Err(error) = ended.sync_data() {
+            error!(target: LOGGER, "cannot sync the previous file of the audit log, so its end may be lost: {error}");
+        }
         Ok(true)
     }
 

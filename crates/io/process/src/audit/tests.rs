@@ -124,3 +124,8 @@ fn events_leave_room_for_the_ordinary_log_in_a_pipe_without_a_reader() {
     assert!(writer.audit.trouble().is_some_and(|it| it.cause.contains("nothing reads it")));
     assert!(rustix::io::ioctl_fionread(&reader).unwrap() < 20 << 10);
 }
+
+#[test]
+fn a_placeholder_does_not_become_the_name_of_a_file() {
+    assert!(file_of("${env:AUDIT_LOG}").is_err_and(|error| error.to_string().contains("placeholder")));
+}
