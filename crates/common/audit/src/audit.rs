@@ -1,6 +1,6 @@
 //! Takes the events of a process, and decides which of them are written.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::sync::Arc;
@@ -42,7 +42,7 @@ struct State {
     refusals: Refusals,
     hour: i64,
     /// How often something has happened in this hour, by its hash.
-    seen: HashMap<u64, u8>,
+    seen: BTreeMap<u64, u8>,
     write_fault: Option<String>,
 }
 
@@ -56,10 +56,10 @@ impl Audit {
     /// A log that begins with the event of its start. `wake` tells the writer that there is an event, and must not block.
     pub fn new(
         topics: TopicPatterns,
+        hasher: RandomState,
         now_ms: impl Fn() -> i64 + Send + Sync + 'static,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Audit {
-        let hasher = RandomState::new();
         let log =
             Log { topics, now_ms: Box::new(now_ms), wake: Box::new(wake), hasher, state: Mutex::default() };
         log.push(Lane::Changes, ocsf::start(log.topics.patterns()));
@@ -198,7 +198,7 @@ impl Log {
         let mut state = self.state.lock();
         if state.hour != hour || state.seen.len() >= REMEMBERED_MAX {
             state.hour = hour;
-            state.seen = HashMap::new();
+            state.seen = BTreeMap::new();
         }
         let count = state.seen.entry(key).or_default();
         std::mem::replace(count, count.saturating_add(1))

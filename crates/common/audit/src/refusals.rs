@@ -6,7 +6,7 @@
 //! | a repetition | as a count, at the end of the minute |
 //! | of a client that has used up its share of the minute | as a count, without its resources |
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use crate::ocsf::Entry;
 use crate::queue::{Lane, Queue};
@@ -23,9 +23,9 @@ const COUNTED_BYTES_MAX: usize = 4 << 20;
 #[derive(Default)]
 pub struct Refusals {
     began_ms: i64,
-    counted: HashMap<u64, Counted>,
+    counted: BTreeMap<u64, Counted>,
     counted_bytes: usize,
-    bytes_of_client: HashMap<u64, usize>,
+    bytes_of_client: BTreeMap<u64, usize>,
 }
 
 struct Counted {

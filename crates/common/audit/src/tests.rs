@@ -16,7 +16,12 @@ impl Rig {
     fn new() -> Rig {
         let now_ms = Arc::new(AtomicI64::new(100 * HOUR_MS));
         let clock = now_ms.clone();
-        let audit = Audit::new(TopicPatterns::default(), move || clock.load(Ordering::Relaxed), || {});
+        let audit = Audit::new(
+            TopicPatterns::default(),
+            Default::default(),
+            move || clock.load(Ordering::Relaxed),
+            || {},
+        );
         let rig = Rig { audit, now_ms };
         assert_eq!(rig.take()[0]["metadata"]["event_code"], "start");
         rig

@@ -19,7 +19,8 @@ fn audited() -> (SimNode, Client) {
     let authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     let mut sim =
         SimNode::new(1, &[("authorizer.class.name", authorizer), ("super.users", "User:ANONYMOUS")]);
-    sim.machine.audit = Audit::new(TopicPatterns::parse(&["t".to_owned()]).unwrap(), || 0, || {});
+    sim.machine.audit =
+        Audit::new(TopicPatterns::parse(&["t".to_owned()]).unwrap(), Default::default(), || 0, || {});
     sim.start().unwrap();
     let mut client = Client::new(&sim);
     for topic in ["t", "other"] {

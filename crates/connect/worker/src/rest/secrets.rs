@@ -1,11 +1,10 @@
 //! Masks the secrets in configurations for users who may only read. Others get them, because tools read a
 //! configuration, change it and write it back.
 
+use klamm_audit::HIDDEN;
 use klamm_connect_api::settings::Kind;
 use klamm_connect_api::{Plugins, Properties, Setting};
 use klamm_connect_runtime::find_class;
-
-const MASK: &str = "[hidden]";
 
 /// Parts of the names of secrets that no table describes, such as those of clients and of Java's plug-ins.
 const NAMES: [&str; 11] = [
@@ -43,7 +42,7 @@ const VALUES: [&str; 5] = ["password=", "secret=", "token=", "key=", "signature=
 pub fn mask(plugins: &Plugins, connector: &Properties, mut config: Properties) -> Properties {
     for (name, value) in &mut config {
         if !value.is_empty() && (looks_secret(name, value) || is_password(plugins, connector, name)) {
-            MASK.clone_into(value);
+            HIDDEN.clone_into(value);
         }
     }
     without_salts(config)
@@ -63,7 +62,7 @@ pub fn mask_unknown(plugins: &Plugins, mut stored: Properties, mut config: Prope
             || rows(plugins, &connector, name).any(|row| row.kind != Kind::Prefix);
         // The URLs of some JDBC drivers have their passwords in these forms.
         if !is_known || value.contains('@') || value.to_ascii_lowercase().contains("pwd=") {
-            MASK.clone_into(value);
+            HIDDEN.clone_into(value);
         }
     }
     mask(plugins, &connector, config)
@@ -200,7 +199,7 @@ mod tests {
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
         let masked = mask(&plugins, &config, config.clone());
-        assert!(secrets.iter().all(|(name, _)| masked[*name] == MASK), "{masked:?}");
+        assert!(secrets.iter().all(|(name, _)| masked[*name] == HIDDEN), "{masked:?}");
         assert!(others.iter().all(|(name, value)| masked[*name] == *value), "{masked:?}");
     }
 }

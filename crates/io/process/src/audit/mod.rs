@@ -7,6 +7,7 @@ mod output;
 #[cfg(test)]
 mod tests;
 
+use std::hash::RandomState;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -55,7 +56,8 @@ impl AuditWriter {
         let (output, sequence) = output::open(file, name).map_err(refusal)?;
         let (wake, woken) = mpsc::sync_channel(1);
         let waker = wake.clone();
-        let audit = Audit::new(topics, || now_ms() as i64, move || _ = waker.try_send(()));
+        let audit =
+            Audit::new(topics, RandomState::new(), || now_ms() as i64, move || _ = waker.try_send(()));
         let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
         let origin = Origin { name: name.to_owned(), host };
         let writer = Writer::new(audit.clone(), origin, output, target, sequence);

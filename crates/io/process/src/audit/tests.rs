@@ -10,7 +10,7 @@ use klamm_audit::{Client, Entry, Service};
 use super::*;
 
 fn writer(output: Box<dyn Output>, sequence: u64) -> Writer {
-    let audit = Audit::new(TopicPatterns::default(), || 0, || {});
+    let audit = Audit::new(TopicPatterns::default(), RandomState::new(), || 0, || {});
     Writer::new(audit, Origin { name: "node-1".into(), host: "h".into() }, output, "a.log", sequence)
 }
 
