@@ -1,0 +1,87 @@
+"""Runs scenarios with the Iceberg sink. Java's reader, PyIceberg and DuckDB must each find the rows that Python has computed."""
+import argparse
+import contextlib
+import functools
+import pathlib
+import random
+import tempfile
+from collections.abc import Callable
+
+import bench
+import captured
+import column_types
+import exactly_once
+import logins
+import partitions
+import takeover
+import upkeep
+import upserts
+from catalogs import servlet
+from judge import Judge
+from nodes import Dev
+from parts import Part, run_parts
+from registries import embedded
+from stage import Broker, Stage
+from tables import Lake
+
+Scenario = Callable[[Stage], None]
+BROKER = ("group.min.session.timeout.ms=1000", "group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false")
+
+
+def scenarios(options: argparse.Namespace) -> dict[str, Scenario]:
+    plain = (column_types.avro, column_types.protobuf, column_types.json_schema, column_types.plain_json,
+             column_types.bad_records, partitions.partitioning, exactly_once.kills, exactly_once.pauses,
+             exactly_once.lost_responses, exactly_once.outage, exactly_once.transactions, exactly_once.routing,
+             exactly_once.recreated_topic, exactly_once.branch, logins.logins, upserts.keys, upserts.small_buffer,
+             captured.postgres, upkeep.foreign_table, upkeep.second_catalog, takeover.takeover)
+    return {**{scenario.__name__: scenario for scenario in plain},
+            **{f"{scenario.__name__}_v{version}": functools.partial(scenario, version)
+               for scenario in (upserts.upserts, upserts.compaction) for version in (2, 3)},
+            "upkeep": functools.partial(upkeep.upkeep, commits=5000 if options.full else 300)}
+
+
+def measurements(options: argparse.Namespace) -> dict[str, Scenario]:
+    return {it.__name__: functools.partial(it, options.scale) for it in (bench.processor, bench.many_partitions, bench.many_keys)}
+
+
+def as_part(name: str, scenario: Scenario, broker: Broker, lake: Lake) -> Part:
+    def run(home: pathlib.Path, options: argparse.Namespace) -> None:
+        with contextlib.ExitStack() as stack:
+            stage = Stage(name, home, broker, lake, random.Random(options.seed), stack)
+            scenario(stage)
+            stage.check_logs()
+
+    return run
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
+    parser.add_argument("parts", nargs="*", metavar="SCENARIO", help="by default all; README.md describes them")
+    parser.add_argument("--full", action="store_true", help="make 5,000 commits in upkeep instead of 300")
+    parser.add_argument("--bench", action="store_true", help="measure processor time and memory instead")
+    parser.add_argument("--scale", type=float, default=1.0, help="a factor for the records of --bench (default: 1)")
+    parser.add_argument("--seed", type=int, default=1, help="decides the records (default: 1)")
+    parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs of failed scenarios")
+    options = parser.parse_args()
+    options.known = (measurements if options.bench else scenarios)(options)
+    if unknown := set(options.parts) - set(options.known):
+        parser.error(f"unknown: {', '.join(sorted(unknown))}; choose from {', '.join(options.known)}")
+    return options
+
+
+def main() -> None:
+    options, registry = parse_options(), embedded()
+    with contextlib.ExitStack() as stack:
+        home = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="klamm-iceberg-")))
+        # Callbacks, because the suite ends with SystemExit, which `with` would take for a reason to print the logs.
+        judge, node = Judge(home), Dev([registry, *BROKER])
+        stack.callback(judge.kill)
+        stack.callback(node.__exit__, None)
+        broker = Broker(node.start().bootstrap, registry.partition("=")[2])
+        lake = Lake(stack.enter_context(servlet(home, judge)), judge)
+        parts = {name: as_part(name, scenario, broker, lake) for name, scenario in options.known.items()}
+        run_parts("iceberg", parts, list(parts), options)
+
+
+if __name__ == "__main__":
+    main()
