@@ -64,11 +64,22 @@ def seaweedfs(home: pathlib.Path) -> Iterator[Catalog]:
     line = ["weed", "server", "-dir=seaweedfs", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
             "-master.volumeSizeLimitMB=64", "-volume.max=100", "-s3", "-s3.config=identities.json",
             "-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock", *(f"-{name}={port}" for name, port in ports.items())]
-    # With one volume at a time, the first uploads do not wait for seven.
-    with running(home, line, WEED_MASTER_VOLUME_GROWTH_COPY_1="1"):
+    with contextlib.ExitStack() as stack:
+        stack.callback(remove_sockets, ports)
+        stack.enter_context(running(home, line))
         wait_for("SeaweedFS has started", lambda: call(ports["s3.port"], "GET", "/"), retried=S3_ERRORS)
         create_table_bucket(ports["s3.port"])
+        # One of the first uploads waits about 20 s for volumes.
+        for number in range(10):
+            call(ports["s3.port"], "PUT", f"/{TABLE_BUCKET}/probe/probe/data/{number}.parquet", body=b"a")
         yield Catalog(ports["s3.port.iceberg"], ports["s3.port"], f"s3://{TABLE_BUCKET}/")
+
+
+def remove_sockets(ports: dict[str, int]) -> None:
+    """A killed SeaweedFS leaves one in /tmp for each port of gRPC."""
+    for name, port in ports.items():
+        if name.endswith(".grpc"):
+            pathlib.Path(f"/tmp/seaweedfs-{name.partition('.')[0]}-grpc-{port}.sock").unlink(missing_ok=True)
 
 
 def create_table_bucket(port: int) -> None:

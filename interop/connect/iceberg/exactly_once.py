@@ -19,14 +19,15 @@ class Events:
     topic: Topic
     rows: list[Row] = dataclasses.field(default_factory=list)
 
-    def new(self, count: int) -> list[Row]:
+    def new(self, count: int, **more: object) -> list[Row]:
         chance = self.stage.chance
-        rows = [{"n": len(self.rows) + n, "kind": chance.choice(KINDS), "amount": chance.randrange(10**6)} for n in range(count)]
+        rows = [{"n": len(self.rows) + n, "kind": chance.choice(KINDS), "amount": chance.randrange(10**6), **more}
+                for n in range(count)]
         self.rows += rows
         return rows
 
-    def send(self, count: int = 60) -> None:
-        self.topic.send(self.new(count))
+    def send(self, count: int = 60, **more: object) -> None:
+        self.topic.send(self.new(count, **more))
 
 
 def started(stage: Stage, tasks: int = 1) -> tuple[Events, Sink]:
@@ -125,13 +126,13 @@ def outage(stage: Stage) -> None:
     events.send()
     sink.settle()
     stage.proxy.guard = lambda _: failure(503)
-    events.topic.send(rows := [row | {"note": "a new column"} for row in events.new(20)])
+    events.send(20, note="a new column")
     sink.wait("the status has a warning", sink.warnings)
-    assert sink.lag() == len(rows)
+    assert sink.lag() == 20
     stage.proxy.guard = lambda _: None
     sink.settle()
     sink.wait("the warning has ended", lambda: not sink.warnings())
-    sink.table.check(events.rows[:-len(rows)] + rows)
+    sink.table.check(events.rows)
     assert not letters.read()
     check_metrics(sink, len(events.rows))
 

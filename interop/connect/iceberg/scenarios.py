@@ -4,8 +4,10 @@ import contextlib
 import functools
 import pathlib
 import random
+import sys
 import tempfile
 from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import bench
 import captured
@@ -16,7 +18,7 @@ import partitions
 import takeover
 import upkeep
 import upserts
-from catalogs import servlet
+from catalogs import Catalog, seaweedfs, servlet
 from judge import Judge
 from nodes import Dev
 from parts import Part, run_parts
@@ -28,15 +30,16 @@ Scenario = Callable[[Stage], None]
 BROKER = ("group.min.session.timeout.ms=1000", "group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false")
 
 
-def scenarios(options: argparse.Namespace) -> dict[str, Scenario]:
+def scenarios(options: argparse.Namespace, second: Callable[[], Future[Catalog]]) -> dict[str, Scenario]:
     plain = (column_types.avro, column_types.protobuf, column_types.json_schema, column_types.plain_json,
              column_types.bad_records, partitions.partitioning, exactly_once.kills, exactly_once.pauses,
              exactly_once.lost_responses, exactly_once.outage, exactly_once.transactions, exactly_once.routing,
              exactly_once.recreated_topic, exactly_once.branch, logins.logins, upserts.keys, upserts.small_buffer,
-             captured.postgres, upkeep.foreign_table, upkeep.second_catalog, takeover.takeover)
+             captured.postgres, upkeep.foreign_table, takeover.takeover)
     return {**{scenario.__name__: scenario for scenario in plain},
             **{f"{scenario.__name__}_v{version}": functools.partial(scenario, version)
                for scenario in (upserts.upserts, upserts.compaction) for version in (2, 3)},
+            "second_catalog": lambda stage: upkeep.second_catalog(second().result(), stage),
             "upkeep": functools.partial(upkeep.upkeep, commits=5000 if options.full else 300)}
 
 
@@ -62,25 +65,34 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--scale", type=float, default=1.0, help="a factor for the records of --bench (default: 1)")
     parser.add_argument("--seed", type=int, default=1, help="decides the records (default: 1)")
     parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs of failed scenarios")
-    options = parser.parse_args()
-    options.known = (measurements if options.bench else scenarios)(options)
-    if unknown := set(options.parts) - set(options.known):
-        parser.error(f"unknown: {', '.join(sorted(unknown))}; choose from {', '.join(options.known)}")
-    return options
+    return parser.parse_args()
 
 
 def main() -> None:
     options, registry = parse_options(), embedded()
     with contextlib.ExitStack() as stack:
         home = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="klamm-iceberg-")))
+        second = functools.cache(lambda: in_background(stack, seaweedfs(home)))
+        known = measurements(options) if options.bench else scenarios(options, second)
+        if unknown := set(options.parts) - set(known):
+            sys.exit(f"unknown: {', '.join(sorted(unknown))}; choose from {', '.join(known)}")
+        # SeaweedFS needs half a minute to start, which passes during other scenarios.
+        if "second_catalog" in (options.parts or known):
+            second()
         # Callbacks, because the suite ends with SystemExit, which `with` would take for a reason to print the logs.
         judge, node = Judge(home), Dev([registry, *BROKER])
         stack.callback(judge.kill)
         stack.callback(node.__exit__, None)
         broker = Broker(node.start().bootstrap, registry.partition("=")[2])
         lake = Lake(stack.enter_context(servlet(home, judge)), judge)
-        parts = {name: as_part(name, scenario, broker, lake) for name, scenario in options.known.items()}
+        parts = {name: as_part(name, scenario, broker, lake) for name, scenario in known.items()}
         run_parts("iceberg", parts, list(parts), options)
+
+
+def in_background[T](stack: contextlib.ExitStack, server: contextlib.AbstractContextManager[T]) -> Future[T]:
+    """The stack waits for the start before it ends the server."""
+    own = stack.enter_context(contextlib.ExitStack())
+    return stack.enter_context(ThreadPoolExecutor(1)).submit(own.enter_context, server)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,9 @@
 """Many small commits with a short expiry: files, manifests, snapshots and objects stay bounded."""
-import contextlib
 import dataclasses
 import statistics
 import time
 
-from catalogs import seaweedfs
+from catalogs import Catalog
 from exactly_once import Events, apply_late
 from interception import writes_records
 from stage import Sink, Stage, table_properties
@@ -138,19 +137,16 @@ def foreign_table(stage: Stage) -> None:
     assert shared["snapshots"] > commits["shared"] > shared["data files"], shared
 
 
-def second_catalog(stage: Stage) -> None:
+def second_catalog(seaweedfs: Catalog, shared: Stage) -> None:
     """Appends, upserts and maintenance with SeaweedFS as catalog and store."""
-    with contextlib.ExitStack() as stack:
-        lake = Lake(stack.enter_context(seaweedfs(stage.home)), stage.lake.judge)
-        other = dataclasses.replace(stage, lake=lake, stack=stack)
-        events = Events(other, other.topic("events", 2))
-        events.send()
-        sink = other.sink("events", events.topic, {"tasks.max": "2", "iceberg.tables.default-partition-by": "kind"})
-        sink.settle()
-        events.topic.send(rows := [row | {"note": "a new column"} for row in events.new(20)])
-        events.rows[-len(rows):] = rows
-        sink.settle()
-        apply_late(sink, sink.catch(writes_records, lambda: events.send(1)))
-        sink.settle()
-        sink.table.check(events.rows)
-        run_upkeep(other, 40, LIMITS | {"data files": 25, "snapshots": 40})
+    stage = dataclasses.replace(shared, lake=Lake(seaweedfs, shared.lake.judge))
+    events = Events(stage, stage.topic("events", 2))
+    events.send()
+    sink = stage.sink("events", events.topic, {"tasks.max": "2", "iceberg.tables.default-partition-by": "kind"})
+    sink.settle()
+    events.send(20, note="a new column")
+    sink.settle()
+    apply_late(sink, sink.catch(writes_records, lambda: events.send(1)))
+    sink.settle()
+    sink.table.check(events.rows)
+    run_upkeep(stage, 40, LIMITS | {"data files": 25, "snapshots": 40})
