@@ -82,6 +82,12 @@ pub enum Event {
         task: Option<u32>,
         warnings: Vec<String>,
     },
+    /// All current messages about the progress of a connector or of one of its tasks.
+    Progress {
+        connector: String,
+        task: Option<u32>,
+        progress: Vec<String>,
+    },
     /// A task has read or written this topic for the first time.
     TopicUsed {
         id: TaskId,

@@ -52,11 +52,12 @@ impl Setup {
         Ok((config, remarks))
     }
 
-    /// A context whose metrics and warnings the worker shows.
+    /// A context whose metrics, warnings and progress the worker shows.
     pub fn context(&self, config: &ConnectorConfig<'_>, host: Rc<dyn Host>) -> Context {
         let mut context = config.context(self.instance.task, host);
         context.metrics = self.instance.counters.published.clone();
         context.warnings = self.instance.warnings();
+        context.progress = self.instance.progress.clone();
         context
     }
 

@@ -1,13 +1,23 @@
-//! The form in which warnings leave the worker.
+//! The form in which warnings and progress leave the worker.
 
 use crate::config::secrets::Secrets;
 
-/// Maximum number of warnings in a status or a validation. With [`CHARS_MAX`], a status fits into a record.
+/// Maximum number of messages of one kind in a status or a validation. With [`CHARS_MAX`], a status fits into a record.
 const SHOWN_MAX: usize = 20;
 const CHARS_MAX: usize = 2000;
 
-/// The first messages without their secrets, and then the number of the others.
-pub fn shown(messages: &[String], secrets: &Secrets) -> Vec<String> {
+/// The first warnings without their secrets, and then the number of the others.
+pub fn shown(warnings: &[String], secrets: &Secrets) -> Vec<String> {
+    shortened(warnings, secrets, "warnings are left out; a running connector logs them")
+}
+
+/// Like [`shown`], for progress.
+pub fn shown_progress(progress: &[String], secrets: &Secrets) -> Vec<String> {
+    shortened(progress, secrets, "lines are left out")
+}
+
+/// `others` describes the messages beyond the limit.
+fn shortened(messages: &[String], secrets: &Secrets, others: &str) -> Vec<String> {
     let mut shown = Vec::new();
     for message in messages.iter().take(SHOWN_MAX) {
         // Secrets are hidden first, because a part of one would not be recognised.
@@ -21,7 +31,7 @@ pub fn shown(messages: &[String], secrets: &Secrets) -> Vec<String> {
     }
     if messages.len() > SHOWN_MAX {
         let more = messages.len() - SHOWN_MAX;
-        shown.push(format!("{more} more warnings are left out; a running connector logs them"));
+        shown.push(format!("{more} more {others}"));
     }
     shown
 }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use klamm_base::TopicPartition;
+use klamm_base::{TopicPartition, Uuid};
 use klamm_records::Scratch;
 
 use super::collect::Read;
@@ -44,6 +44,11 @@ impl Buffer {
 
     pub fn has_records(&self) -> bool {
         self.available().next().is_some()
+    }
+
+    /// The partitions of which a poll can return records, in their order, with the ids of their topics.
+    pub fn topic_ids(&self) -> impl Iterator<Item = (&TopicPartition, Uuid)> {
+        self.available().map(|(_, read)| (&read.partition, read.topic_id))
     }
 
     fn available(&self) -> impl Iterator<Item = &(i32, Read)> {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::{Buf, Bytes, BytesMut};
-use klamm_base::{ErrorCode, TopicPartition};
+use klamm_base::{ErrorCode, TopicPartition, Uuid};
 use klamm_records::codec::{decompress, is_available};
 use klamm_records::{
     AnyBatch, BatchHeader, BatchView, CompressionType, ControlRecordType, LegacyBatch, LegacyRecord, Limits,
@@ -35,6 +35,8 @@ pub struct Fetched {
 /// or corrupt batch; the next request begins there.
 pub struct Read {
     pub partition: TopicPartition,
+    /// Zero if the response does not have it.
+    pub topic_id: Uuid,
     /// The first record that no poll has returned.
     pub next: Option<ConsumedRecord>,
     /// Offset after all that is decoded, also after batches without visible records.
@@ -81,6 +83,7 @@ impl Read {
         let aborted = Aborted::new(aborted);
         let mut read = Read {
             partition,
+            topic_id: Uuid::ZERO,
             next: None,
             next_offset: offset,
             last_epoch: None,

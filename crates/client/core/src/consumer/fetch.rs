@@ -33,16 +33,12 @@ pub struct Fetch {
 
 /// The response for one partition.
 pub enum PartitionResponse {
-    Read(Fetched, Ends),
+    /// The id is that of the topic; zero if the response names topics.
+    Read(Fetched, Ends, Uuid),
     /// Read from this replica instead (KIP-392).
     Nearby(i32),
     /// An error; the response names the new leader (KIP-951).
-    Moved {
-        fault: ClientFault,
-        leader: i32,
-        leader_epoch: i32,
-        nodes: Vec<Node>,
-    },
+    Moved { fault: ClientFault, leader: i32, leader_epoch: i32, nodes: Vec<Node> },
 }
 
 impl Fetch {
@@ -81,7 +77,7 @@ impl Fetch {
             let Some(name) = name else { continue };
             for data in topic.partitions {
                 let partition = TopicPartition::new(name.clone(), data.partition_index);
-                answers.insert(partition, read(&self.options, data, &nodes));
+                answers.insert(partition, read(&self.options, topic.topic_id, data, &nodes));
             }
         }
         Ok(answers)
@@ -128,6 +124,7 @@ pub fn request(options: &ConsumerOptions, plan: Plan) -> FetchRequest {
 
 fn read(
     options: &ConsumerOptions,
+    topic_id: Uuid,
     data: PartitionData,
     nodes: &[Node],
 ) -> Result<PartitionResponse, ClientFault> {
@@ -153,7 +150,7 @@ fn read(
         IsolationLevel::ReadUncommitted => (Vec::new(), data.high_watermark),
     };
     let ends = Ends { high_watermark: data.high_watermark, readable };
-    Ok(PartitionResponse::Read(Fetched { bytes, aborted }, ends))
+    Ok(PartitionResponse::Read(Fetched { bytes, aborted }, ends, topic_id))
 }
 
 fn node_of(node: NodeEndpoint) -> Option<Node> {

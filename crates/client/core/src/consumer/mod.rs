@@ -33,7 +33,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_base::TopicPartition;
+use klamm_base::{TopicPartition, Uuid};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -215,6 +215,13 @@ impl Consumer {
         let next =
             |(partition, position): (&TopicPartition, &Position)| (partition.clone(), position.next_offset());
         self.positions.iter().map(next).collect()
+    }
+
+    /// The partitions whose records have arrived, in the order in which polls return them. Each has the id of the topic that its
+    /// records were read from, or zero if the broker does not say it. The metadata may already describe a later topic.
+    #[doc(hidden)]
+    pub fn arrived_topic_ids(&self) -> impl Iterator<Item = (&TopicPartition, Uuid)> {
+        self.buffer.topic_ids()
     }
 
     /// The offset at which reading of each partition has begun, where it is known.

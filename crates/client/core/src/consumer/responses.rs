@@ -149,12 +149,14 @@ impl Consumer {
     ) -> Result<(), ClientFault> {
         let Some(position) = self.positions.get_mut(partition) else { return Ok(()) };
         match part {
-            PartitionResponse::Read(fetched, ends) => {
+            PartitionResponse::Read(fetched, ends, topic_id) => {
                 let Some(offset) = position.next_offset() else { return Ok(()) };
                 position.progress.ends = Some(ends).filter(|ends| ends.readable >= 0);
                 position.progress.bytes += fetched.bytes.len() as u64;
                 let scratch = &mut self.buffer.scratch;
-                let read = Read::new(partition.clone(), offset, fetched, self.options.check_crcs, scratch)?;
+                let mut read =
+                    Read::new(partition.clone(), offset, fetched, self.options.check_crcs, scratch)?;
+                read.topic_id = topic_id;
                 if offset < read.next_offset {
                     self.reads += 1;
                     position.read(self.reads);

@@ -21,7 +21,8 @@ async fn a_response_for_an_earlier_assignment_is_ignored() {
     let asked = Asked { leader, version: consumer.positions[&partition].version() };
     consumer.assign([]);
     consumer.assign([(partition.clone(), StartAt::Offset(100))]);
-    let read = PartitionResponse::Read(Fetched::default(), Ends { high_watermark: 7, readable: 7 });
+    let read =
+        PartitionResponse::Read(Fetched::default(), Ends { high_watermark: 7, readable: 7 }, Uuid::ZERO);
     let result = Ok([(partition.clone(), Ok(read))].into());
     let answered = Answered { node: 0, asked: [(partition.clone(), asked)].into(), result };
     consumer.take_event(Ok(Event::Fetched(answered, Session::default())));
@@ -61,7 +62,8 @@ async fn slow_or_failing_remote_storage_does_not_move_the_position() {
     let (mut consumer, partition) =
         (consumer(OffsetReset::To(OffsetSpec::Latest)), TopicPartition::new("t", 0));
     consumer.assign([(partition.clone(), StartAt::Offset(5))]);
-    let empty = PartitionResponse::Read(Fetched::default(), Ends { high_watermark: 99, readable: 99 });
+    let empty =
+        PartitionResponse::Read(Fetched::default(), Ends { high_watermark: 99, readable: 99 }, Uuid::ZERO);
     let errors = [ReplicaNotAvailable, KafkaStorageError, UnknownServerError]
         .map(|error| Err(ClientFault::refused(error)));
     for response in [Ok(empty)].into_iter().chain(errors) {

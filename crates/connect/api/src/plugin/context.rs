@@ -6,10 +6,10 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use klamm_base::TopicPartition;
+use klamm_base::{TopicPartition, Uuid};
 
+use super::messages::{Messages, Warnings};
 use super::metrics::Metrics;
-use super::warnings::Warnings;
 use crate::failure::Failure;
 use crate::offsets::{Fields, SinkOffsets};
 use crate::record::Origin;
@@ -35,6 +35,14 @@ pub trait Host {
         Box::pin(std::future::ready(None))
     }
 
+    fn topic_id<'a>(&'a self, _topic: &'a str) -> LocalFuture<'a, Option<Uuid>> {
+        Box::pin(std::future::ready(None))
+    }
+
+    fn partition_count<'a>(&'a self, _topic: &'a str) -> LocalFuture<'a, Option<usize>> {
+        Box::pin(std::future::ready(None))
+    }
+
     fn request_refills<'a>(&'a self, _request: &'a RefillRequest) -> LocalFuture<'a, RefillAnswers> {
         Box::pin(std::future::ready(RefillAnswers::new()))
     }
@@ -56,6 +64,8 @@ pub struct Context {
     pub metrics: Metrics,
     /// The warnings of [`Context::warn`], for code that has no context.
     pub warnings: Warnings,
+    /// The messages of [`Context::report_progress`].
+    pub progress: Messages,
     /// All properties of the connector, with the values of their placeholders. `key.converter`, `value.converter`
     /// and their settings are the worker's if the connector names no converter.
     pub properties: Properties,
@@ -75,6 +85,7 @@ impl Context {
             file_folders: Vec::new(),
             metrics: Metrics::default(),
             warnings: Warnings::default(),
+            progress: Messages::default(),
             properties: Properties::new(),
             stopped_topics: Vec::new(),
             connection: Properties::new(),
@@ -93,6 +104,13 @@ impl Context {
     /// Removes a warning whose cause is gone.
     pub fn clear_warning(&self, key: &str) {
         self.warnings.clear(key);
+    }
+
+    /// Tells users how far a healthy connector or task has come. It replaces the message of its key, and is never logged.
+    ///
+    /// It appears in the status within ten seconds, and lasts as long as a warning would. `progress.clear` removes it.
+    pub fn report_progress(&self, key: &str, message: impl fmt::Display) {
+        self.progress.set(key, message);
     }
 
     /// For a source: the committed offset of each of these partitions, if it has one.
@@ -124,6 +142,19 @@ impl Context {
     /// For a sink, in `put`: the offset after the last readable record of one of its partitions, as of the last fetch.
     pub async fn end_offset(&self, partition: &TopicPartition) -> Option<i64> {
         self.host.end_offset(partition).await
+    }
+
+    /// For a sink, in `put`: the id of the topic from which its records were read. `topic` is the name in their [`Origin`].
+    /// If a topic is deleted and created again, no call of `put` has records of both.
+    ///
+    /// `None` before the first records of the topic, and with brokers whose Fetch responses have no ids (before Kafka 3.1).
+    pub async fn topic_id(&self, topic: &str) -> Option<Uuid> {
+        self.host.topic_id(topic).await
+    }
+
+    /// For a sink: the number of partitions of a topic that it reads, including those of other tasks, as far as it is known.
+    pub async fn partition_count(&self, topic: &str) -> Option<usize> {
+        self.host.partition_count(topic).await
     }
 
     /// For a sink: passes the request to those sources of its workers whose `topic.prefix` begins one of the topics. A topic

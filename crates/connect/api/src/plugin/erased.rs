@@ -38,6 +38,8 @@ pub struct ConnectorFunctions {
 pub struct ConnectorExtensions {
     pub warnings: fn(&Settings) -> Vec<Problem>,
     pub act: Act,
+    /// [`Sink::READS_COMMITTED`]; false for a source.
+    pub reads_committed: bool,
 }
 
 impl ConnectorExtensions {
@@ -45,7 +47,12 @@ impl ConnectorExtensions {
         ConnectorExtensions {
             warnings: T::warnings,
             act: |action, settings, context| Box::pin(T::act(action, settings, context)),
+            reads_committed: false,
         }
+    }
+
+    pub(super) fn of_sink<T: Sink>() -> ConnectorExtensions {
+        ConnectorExtensions { reads_committed: T::READS_COMMITTED, ..ConnectorExtensions::of::<T>() }
     }
 }
 
@@ -155,6 +162,9 @@ pub trait SinkTask {
     }
     fn put(&mut self, records: Vec<SinkRecord>) -> Attempt<'_>;
     fn flush<'a>(&'a mut self, offsets: &'a mut SinkOffsets) -> Attempt<'a>;
+    fn finish(&mut self) -> Attempt<'_> {
+        Box::pin(async { Ok(()) })
+    }
     fn drain(&mut self) -> Attempt<'_> {
         Box::pin(async { Ok(()) })
     }
@@ -189,6 +199,10 @@ impl<T: Sink> SinkTask for T {
 
     fn flush<'a>(&'a mut self, offsets: &'a mut SinkOffsets) -> Attempt<'a> {
         Box::pin(Sink::flush(self, offsets))
+    }
+
+    fn finish(&mut self) -> Attempt<'_> {
+        Box::pin(Sink::finish(self))
     }
 
     fn drain(&mut self) -> Attempt<'_> {

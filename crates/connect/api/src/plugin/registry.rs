@@ -54,7 +54,7 @@ impl Plugins {
     }
 
     pub fn sink<T: Sink>(mut self, class: &'static str) -> Plugins {
-        self.extensions.insert(class, ConnectorExtensions::of::<T>());
+        self.extensions.insert(class, ConnectorExtensions::of_sink::<T>());
         self.with(class, T::SETTINGS, Factory::Connector(ConnectorFunctions::of_sink::<T>()))
     }
 

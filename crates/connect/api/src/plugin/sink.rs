@@ -23,6 +23,10 @@ pub trait Sink: Connector {
     /// commits their offsets, so that the next task repeats only the call that has failed.
     const WRITES_IN_PUT: bool = false;
 
+    /// Whether the task needs `isolation.level=read_committed`, even if the worker's `consumer.isolation.level` is another one.
+    /// The connector's `consumer.override.isolation.level` still takes precedence.
+    const READS_COMMITTED: bool = false;
+
     /// Divides the work into tasks. By default there are `tasks.max` equal ones, which share the partitions.
     async fn plan(_settings: &Settings, _context: &Context, tasks: &Tasks) -> Result<(), Failure> {
         tasks.set(vec![Properties::new(); tasks.max()]);
@@ -58,6 +62,14 @@ pub trait Sink: Connector {
     /// Makes the records durable. `offsets` are the positions after all records so far, and are committed after this call. A sink
     /// that still keeps records must lower or remove the offsets of their partitions.
     async fn flush(&mut self, _offsets: &mut SinkOffsets) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// The task stops, is paused, or gives up partitions, and a [`Sink::flush`] follows. A sink whose flush keeps records can
+    /// write them now. More records may arrive later.
+    ///
+    /// It is not called after a failure, for partitions that are already lost, or while the task has no partitions.
+    async fn finish(&mut self) -> Result<(), Failure> {
         Ok(())
     }
 

@@ -5,7 +5,7 @@ use std::future::ready;
 use bytes::Bytes;
 
 use super::context::LocalFuture;
-use super::warnings::Warnings;
+use super::messages::Warnings;
 use crate::data::SchemaAndValue;
 use crate::failure::Failure;
 use crate::record::{Origin, Record};

@@ -9,6 +9,8 @@ use super::connector::ConnectorConfig;
 use super::worker_table::{BOOTSTRAP_SERVERS, OVERRIDE_ALLOWLIST, OVERRIDE_POLICY, policy_name};
 use super::{refused, set};
 
+const READ_COMMITTED: (&str, &str) = ("isolation.level", "read_committed");
+
 /// The beginning of a client's settings in a connector's configuration.
 pub fn prefix(client: Client) -> String {
     format!("{}override.", client.prefix())
@@ -28,6 +30,9 @@ impl ConnectorConfig<'_> {
         let servers = self.worker.settings.text(&BOOTSTRAP_SERVERS);
         set(&mut properties, &[(BOOTSTRAP_SERVERS.name, servers), ("client.id", client_id)]);
         properties.extend(self.worker.settings.with_prefix(client.prefix()));
+        if client == Client::Consumer && self.reads_committed() {
+            set(&mut properties, &[READ_COMMITTED]);
+        }
         properties.extend(self.settings.with_prefix(&prefix(client)));
         let properties = ClientProperties::new(properties, self.secrets.clone());
         Ok(properties.with_transactional_id(None))
@@ -61,6 +66,10 @@ impl ConnectorConfig<'_> {
         format!("{}-{}-{task}", self.worker.group_id(), self.name())
     }
 
+    fn reads_committed(&self) -> bool {
+        self.plugins.extensions(self.class.name).is_some_and(|extensions| extensions.reads_committed)
+    }
+
     /// The properties of a client before any prefix or override. Except for `isolation.level`, they are Java's.
     fn defaults(&self, client: Client) -> Properties {
         let mut properties = Properties::new();
@@ -82,7 +91,7 @@ impl ConnectorConfig<'_> {
                     ("auto.offset.reset", "earliest"),
                     // Java's default would write aborted records. The worker cannot know which topics have
                     // transactions, and for the others both levels are the same.
-                    ("isolation.level", "read_committed"),
+                    READ_COMMITTED,
                 ],
             ),
             // As in Java, only this client inherits the worker's own login.

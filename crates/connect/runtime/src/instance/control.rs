@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_base::lock::Mutex;
+use klamm_connect_api::plugin::Messages;
 use klamm_connect_api::{Failure, Properties, Warnings};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::watch;
@@ -15,7 +16,7 @@ use super::counters::Counters;
 use crate::config::classes::ConnectorType;
 use crate::config::secrets::Secrets;
 use crate::event::{Event, State, Target, TaskId};
-use crate::warnings::shown;
+use crate::warnings::{shown, shown_progress};
 
 /// The last part of a lease, in which tasks commit often. An idle sink needs a second to notice it.
 const LEASE_END: Duration = Duration::from_secs(2);
@@ -56,6 +57,8 @@ pub struct Instance {
     pub kind: Option<ConnectorType>,
     pub counters: Counters,
     pub lease: Lease,
+    /// Its messages are shown in the status, and are kept after a transient failure.
+    pub progress: Messages,
     warnings: Warnings,
     command: watch::Sender<Command>,
     has_ended: watch::Sender<bool>,
@@ -93,6 +96,7 @@ impl Instance {
             kind,
             counters: Counters::default(),
             lease: Lease::default(),
+            progress: reported_progress(connector.to_owned(), task, reports.clone()),
             command: watch::Sender::new(Command::Run(target)),
             has_ended: watch::Sender::new(false),
             warnings: reported_warnings(connector.to_owned(), task, reports.clone()),
@@ -288,19 +292,37 @@ fn label(connector: &str, task: Option<u32>) -> String {
     }
 }
 
-/// Warnings that are logged when they are new, and sent as an event after each change.
+/// Warnings that are logged when they are new.
 fn reported_warnings(connector: String, task: Option<u32>, reports: Arc<Mutex<Reports>>) -> Warnings {
-    let unreported = Warnings::default();
+    reported(reports, move |all, new, secrets| {
+        if let Some(message) = new {
+            tracing::warn!("{}: {}", label(&connector, task), secrets.hide(message));
+        }
+        Event::Warnings { connector: connector.clone(), task, warnings: shown(all, secrets) }
+    })
+}
+
+fn reported_progress(connector: String, task: Option<u32>, reports: Arc<Mutex<Reports>>) -> Messages {
+    reported(reports, move |all, _, secrets| Event::Progress {
+        connector: connector.clone(),
+        task,
+        progress: shown_progress(all, secrets),
+    })
+}
+
+/// Messages that are sent as an event after each change. `to_event` gets all of them, and the one whose key is new.
+fn reported(
+    reports: Arc<Mutex<Reports>>,
+    to_event: impl Fn(&[String], Option<&str>, &Secrets) -> Event + Send + Sync + 'static,
+) -> Messages {
+    let unreported = Messages::default();
     let current = unreported.clone();
     unreported.with_listener(move |new| {
-        // The warnings are read under this lock, so that the last event has the latest ones.
+        // The messages are read under this lock, so that the last event has the latest ones.
         let reports = reports.lock();
-        if let Some(message) = new {
-            tracing::warn!("{}: {}", label(&connector, task), reports.secrets.hide(message));
-        }
+        let event = to_event(&current.all(), new, &reports.secrets);
         if let Some(events) = &reports.events {
-            let warnings = shown(&current.all(), &reports.secrets);
-            let _ = events.send(Event::Warnings { connector: connector.clone(), task, warnings });
+            let _ = events.send(event);
         }
     })
 }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_base::Uuid;
 use klamm_connect_api::plugin::Host;
 use klamm_connect_api::plugin::erased::Attempt;
 use klamm_connect_api::refill::{RefillAnswers, RefillRequest};
@@ -153,6 +154,14 @@ impl Host for SinkHost {
 
     fn end_offset<'a>(&'a self, partition: &'a TopicPartition) -> LocalFuture<'a, Option<i64>> {
         Box::pin(self.member.end_offset(partition))
+    }
+
+    fn topic_id<'a>(&'a self, topic: &'a str) -> LocalFuture<'a, Option<Uuid>> {
+        Box::pin(ready(self.member.topic_ids.get(topic)))
+    }
+
+    fn partition_count<'a>(&'a self, topic: &'a str) -> LocalFuture<'a, Option<usize>> {
+        Box::pin(self.member.partition_count(topic))
     }
 
     fn request_refills<'a>(&'a self, request: &'a RefillRequest) -> LocalFuture<'a, RefillAnswers> {

@@ -21,6 +21,7 @@ use klamm_connect_api::{Failure, Pattern, SinkOffset, SinkOffsets, Warnings};
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::Instant;
 
+use super::topic_ids::TopicIds;
 use crate::config::clients::Client;
 use crate::config::common::{TOPICS, TOPICS_REGEX};
 use crate::config::connector::ConnectorConfig;
@@ -111,6 +112,7 @@ pub struct Member {
     pub committed: RefCell<SinkOffsets>,
     /// Their partitions stay assigned and paused, so that they fail no other task, and their offsets do not expire.
     pub stopped: Rc<StoppedTopics>,
+    pub topic_ids: TopicIds,
     warnings: Warnings,
 }
 
@@ -159,6 +161,7 @@ impl Member {
             with_gap: RefCell::default(),
             committed: RefCell::default(),
             stopped,
+            topic_ids: TopicIds::default(),
             warnings,
         })
     }
@@ -196,13 +199,21 @@ impl Member {
         if !self.with_gap.borrow().is_empty() {
             return Ok(Arrival::Missed(self.with_gap.borrow().iter().cloned().collect()));
         }
+        Ok(Arrival::Records(self.take_records(&mut consumer)))
+    }
+
+    fn take_records(&self, consumer: &mut GroupConsumer) -> Vec<ConsumedRecord> {
+        let postponed = self.topic_ids.note(consumer.consumer().arrived_topic_ids());
         let mut records = Vec::new();
         let max = consumer.consumer().options().max_poll_records;
         consumer.take(max, |record| {
+            if postponed.as_ref() == Some(&record.partition) {
+                return Some(record);
+            }
             records.push(record);
             None
         });
-        Ok(Arrival::Records(records))
+        records
     }
 
     /// Reports the positions that the consumer has reset, and treats them like the starts of new partitions.
@@ -358,6 +369,10 @@ impl Member {
     pub async fn end_offset(&self, partition: &TopicPartition) -> Option<i64> {
         let (_, progress) = self.consumer.lock().await.consumer().progress(partition)?;
         progress.ends.map(|ends| ends.readable)
+    }
+
+    pub async fn partition_count(&self, topic: &str) -> Option<usize> {
+        Some(self.consumer.lock().await.consumer().cluster().known_topic(topic)?.partitions.len())
     }
 
     pub async fn commit(&self, offsets: &SinkOffsets) -> Result<(), ClientFault> {

@@ -201,7 +201,7 @@ impl Session<'_> {
         self.is_paused = is_paused;
         self.host.member.set_paused(is_paused).await;
         if is_paused {
-            self.commit().await?;
+            self.finish_and_commit().await?;
             self.instance.report(State::Paused, None);
         } else {
             self.host.member.stopped.report_working(self.instance);
@@ -220,8 +220,17 @@ impl Session<'_> {
     }
 
     async fn commit_and_release(&mut self, partitions: Vec<TopicPartition>) -> Result<(), Failure> {
-        self.commit().await?;
+        self.finish_and_commit().await?;
         self.release(partitions).await
+    }
+
+    /// Lets the sink write the records that it keeps, and commits them.
+    async fn finish_and_commit(&mut self) -> Result<(), Failure> {
+        if !self.host.member.held().is_empty() {
+            self.check_may_write().await?;
+            self.task.finish().await?;
+        }
+        self.commit().await
     }
 
     /// Takes partitions away from the sink.
@@ -313,10 +322,14 @@ impl Session<'_> {
         }
     }
 
-    async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+    async fn check_may_write(&self) -> Result<(), Failure> {
         // A sink that stores offsets with its data must not get past a record whose dead letter may still be lost.
         self.host.wait_for_dead_letters().await?;
-        self.host.member.check_poll_interval()?;
+        self.host.member.check_poll_interval()
+    }
+
+    async fn put(&mut self, records: Vec<SinkRecord>) -> Result<(), Failure> {
+        self.check_may_write().await?;
         let count = records.len();
         self.task.put(records).await?;
         self.instance.counters.sent.add(count);

@@ -71,12 +71,12 @@ impl Harness {
         });
     }
 
-    /// The next event that is not about a topic or warnings.
+    /// The next event that is not about a topic, warnings or progress.
     pub async fn event(&mut self) -> Event {
         loop {
             match tokio::time::timeout(PATIENCE, self.events.recv()).await.unwrap().unwrap() {
                 Event::TopicUsed { topic, .. } => self.topics.push(topic),
-                Event::Warnings { .. } => {}
+                Event::Warnings { .. } | Event::Progress { .. } => {}
                 event => return event,
             }
         }

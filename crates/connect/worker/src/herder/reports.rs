@@ -1,7 +1,8 @@
-//! Writes the statuses, warnings and topics of jobs, and removes obsolete ones.
+//! Writes the statuses, warnings, progress and topics of jobs, and removes obsolete ones.
 
 use klamm_client_core::runtime::now_ms;
 use klamm_connect_runtime::{State, TaskId};
+use tokio::time::Instant;
 
 use super::shared::{Herder, VERSION};
 use crate::group::Leader;
@@ -40,9 +41,28 @@ impl Herder {
             Some(run) if run.warnings != warnings => run.warnings = warnings,
             _ => return,
         }
-        if let Some((state, trace)) = self.last_report(&job) {
-            self.report(job, state, trace);
+        self.report_again(job);
+    }
+
+    pub(super) fn note_progress(&self, job: &Job, lines: Vec<String>) {
+        if let Some(run) = self.roster.borrow_mut().runs.get_mut(job) {
+            run.progress.set(lines, Instant::now());
         }
+    }
+
+    /// Writes the statuses whose progress is due. Returns when the next one is.
+    pub(super) fn report_progress(&self) -> Option<Instant> {
+        let now = Instant::now();
+        let mut due = Vec::new();
+        for (job, run) in &mut self.roster.borrow_mut().runs {
+            if run.progress.take_due(now) {
+                due.push(job.clone());
+            }
+        }
+        for job in due {
+            self.report_again(job);
+        }
+        self.roster.borrow().runs.values().filter_map(|run| run.progress.due_at()).min()
     }
 
     /// Writes the last status of a job that has stopped, or removes its status if the job no longer exists.
@@ -67,10 +87,12 @@ impl Herder {
     fn report(&self, job: Job, state: State, trace: Option<String>) {
         let worker_id = self.worker_id.clone();
         let generation = self.membership.borrow().generation;
-        let warnings =
-            self.roster.borrow().runs.get(&job).map(|run| run.warnings.clone()).unwrap_or_default();
-        let status =
-            Status { state, trace, worker_id, generation, version: Some(VERSION.to_owned()), warnings };
+        let (warnings, progress) = match self.roster.borrow_mut().runs.get_mut(&job) {
+            Some(run) => (run.warnings.clone(), run.progress.for_status()),
+            None => Default::default(),
+        };
+        let version = Some(VERSION.to_owned());
+        let status = Status { state, trace, worker_id, generation, version, warnings, progress };
         // The owner may write even if the stored status has a later generation, because generations begin
         // again when a group has expired.
         if self.membership.borrow().owns(&job) || self.statuses.state().may_write(&job, &status) {
@@ -89,9 +111,15 @@ impl Herder {
             let is_from_former_owner =
                 |stored: &Status| stored.worker_id != self.worker_id && stored.generation < generation;
             let is_wrong = self.statuses.state().jobs.get(&job).is_none_or(is_from_former_owner);
-            if is_wrong && let Some((state, trace)) = self.last_report(&job) {
-                self.report(job, state, trace);
+            if is_wrong {
+                self.report_again(job);
             }
+        }
+    }
+
+    fn report_again(&self, job: Job) {
+        if let Some((state, trace)) = self.last_report(&job) {
+            self.report(job, state, trace);
         }
     }
 

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use klamm_connect_api::Properties;
 use klamm_connect_runtime::{State, Target};
 
+use super::progress::Progress;
 use crate::configs::{ConfigState, Restart, Version};
 use crate::group::Assignment;
 use crate::job::Job;
@@ -35,6 +36,7 @@ pub struct RunningJob {
     /// Its last state and error.
     pub reported: Option<(State, Option<String>)>,
     pub warnings: Vec<String>,
+    pub progress: Progress,
     /// For a connector: the tasks that it wants.
     pub plan: Option<Vec<Properties>>,
     target: Target,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use klamm_connect_runtime::{Event, TaskId, TaskStart};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep_until};
 
 use super::fencing::{TaskHooks, TaskRequest};
 use super::roster::Action;
@@ -14,7 +15,8 @@ use crate::configs::{ConfigRecord, ConfigState};
 use crate::job::Job;
 
 impl Herder {
-    /// Runs one round after each event of a job, each completed stop, and each change of the worker's state.
+    /// Runs one round after each event of a job, each completed stop, each change of the worker's state, and when
+    /// the progress of a job is due.
     pub(super) async fn supervise(
         &self,
         mut events: UnboundedReceiver<Event>,
@@ -33,10 +35,12 @@ impl Herder {
             self.step(&mut stops, &task_requests);
             self.repair_statuses();
             self.remove_statuses();
+            let progress_due_at = self.report_progress();
             let stopped = tokio::select! {
                 Some(event) = events.recv() => { self.receive(event); None }
                 Some(stopped) = stops.join_next() => stopped.ok(),
                 _ = changes.changed() => None,
+                () = sleep_until(progress_due_at.unwrap_or_else(Instant::now)), if progress_due_at.is_some() => None,
             };
             // The events of a job that has stopped must not be taken for those of its successor.
             while let Ok(event) = events.try_recv() {
@@ -135,6 +139,9 @@ impl Herder {
             }
             Event::Warnings { connector, task, warnings } => {
                 self.note_warnings(Job { connector, task }, warnings)
+            }
+            Event::Progress { connector, task, progress } => {
+                self.note_progress(&Job { connector, task }, progress)
             }
             Event::TopicUsed { id, topic } => self.note_topic(id, topic),
         }

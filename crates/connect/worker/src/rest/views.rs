@@ -27,7 +27,7 @@ pub fn empty(status: Status) -> Response {
 pub struct Views<'a> {
     pub herder: &'a Herder,
     pub rights: Rights,
-    /// Whether statuses include their warnings.
+    /// Whether statuses include their warnings and their progress.
     pub has_warnings: bool,
 }
 
@@ -123,6 +123,7 @@ fn job_status(job: &Job, state: State, status: &statuses::Status, has_warnings: 
     }
     if has_warnings {
         json["warnings"] = json!(status.warnings);
+        json["progress"] = json!(status.progress);
     }
     json
 }

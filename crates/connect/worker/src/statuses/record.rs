@@ -15,8 +15,9 @@ pub struct Status {
     pub generation: i32,
     /// The version of the plug-in.
     pub version: Option<String>,
-    /// Java's workers read a status as a map, and ignore this field.
+    /// Java's workers read a status as a map, and ignore this field and the next.
     pub warnings: Vec<String>,
+    pub progress: Vec<String>,
 }
 
 /// How a worker has learnt that a connector uses a topic.
@@ -54,13 +55,16 @@ impl StatusRecord {
     pub fn value(&self) -> Option<String> {
         let value = match self {
             StatusRecord::Job(_, status) => {
-                let Status { state, trace, worker_id, generation, version, warnings } = status.as_ref()?;
+                let Status { state, trace, worker_id, generation, version, warnings, progress } =
+                    status.as_ref()?;
                 let mut value = json!({
                     "state": state.name(), "trace": trace, "worker_id": worker_id,
                     "generation": generation, "version": version,
                 });
-                if !warnings.is_empty() {
-                    value["warnings"] = json!(warnings);
+                for (field, messages) in [("warnings", warnings), ("progress", progress)] {
+                    if !messages.is_empty() {
+                        value[field] = json!(messages);
+                    }
                 }
                 value
             }
@@ -104,13 +108,17 @@ fn discovery(topic: &Value) -> Option<Discovery> {
 
 fn status(value: &Value) -> Option<Status> {
     let text = |field: &str| value[field].as_str().map(str::to_owned);
-    let warnings = value["warnings"].as_array().into_iter().flatten();
+    let texts = |field: &str| {
+        let items = value[field].as_array().into_iter().flatten();
+        items.filter_map(Value::as_str).map(str::to_owned).collect()
+    };
     Some(Status {
         state: State::ALL.into_iter().find(|state| value["state"] == state.name())?,
         trace: text("trace"),
         worker_id: text("worker_id")?,
         generation: value["generation"].as_i64()?.try_into().ok()?,
         version: text("version"),
-        warnings: warnings.filter_map(Value::as_str).map(str::to_owned).collect(),
+        warnings: texts("warnings"),
+        progress: texts("progress"),
     })
 }

@@ -98,12 +98,15 @@ mod tests {
             generation,
             version: None,
             warnings: Vec::new(),
+            progress: Vec::new(),
         }
     }
 
     #[test]
-    fn warnings_reach_other_workers() {
-        let status = Status { warnings: vec!["no key".to_owned()], ..status(State::Running, "a", 1) };
+    fn warnings_and_progress_reach_other_workers() {
+        let warnings = vec!["no key".to_owned()];
+        let progress = vec!["two files".to_owned()];
+        let status = Status { warnings, progress, ..status(State::Running, "a", 1) };
         let record = StatusRecord::Job(Job::task("a", 0), Some(status));
         let decoded = StatusRecord::decode(&record.key(), record.value().as_deref().map(str::as_bytes));
         assert_eq!(decoded, Some(record));

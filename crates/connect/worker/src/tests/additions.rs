@@ -1,4 +1,4 @@
-//! What the REST API has beyond Java's: warnings, actions, and failed connectors in `/health`.
+//! What the REST API has beyond Java's: warnings, progress, actions, and failed connectors in `/health`.
 
 use serde_json::{Value, json};
 
@@ -25,6 +25,24 @@ fn warnings_have_no_secrets_and_are_only_sent_on_request() {
         let metrics = client.fetch("GET /metrics", &[("authorization", "writer")], "").await;
         let line = "klamm_connect_warnings{connector=\"warned\",task=\"0\"} 1\n";
         assert!(String::from_utf8_lossy(&metrics.body).contains(line));
+    });
+}
+
+#[test]
+fn progress_has_no_secrets_and_is_no_warning() {
+    with_worker(&[], async |client| {
+        let config = json!({"connector.class": "Counter", "pin": "4711", "progress": "at 4711"});
+        client.call("PUT /connectors/progressing/config", config, 201).await;
+        let has_only_progress = |status: &Value| {
+            let task = &status["tasks"][0];
+            task["progress"] == json!(["at [hidden]"]) && task["warnings"] == json!([])
+        };
+        client.wait("/connectors/progressing/status?warnings=true", &has_only_progress).await;
+        let plain = client.send("GET /connectors/progressing/status", 200).await;
+        assert!(plain["tasks"][0].get("progress").is_none(), "{plain}");
+        let metrics = client.fetch("GET /metrics", &[("authorization", "writer")], "").await;
+        let line = "klamm_connect_warnings{connector=\"progressing\",task=\"0\"} 1\n";
+        assert!(!String::from_utf8_lossy(&metrics.body).contains(line));
     });
 }
 

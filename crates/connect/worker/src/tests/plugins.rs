@@ -14,6 +14,7 @@ const COUNT: Setting = Setting::long("count").default("0");
 /// The task with this number fails at its first start.
 const FAILING: Setting = Setting::int("failing");
 const PIN: Setting = Setting::password("pin");
+const PROGRESS: Setting = Setting::string("progress");
 const WARNING: Setting = Setting::string("warning");
 const CLOSE_TIME: Setting = Setting::long("close.ms").default("0");
 
@@ -74,7 +75,7 @@ fn warn(place: &str, settings: &Settings, context: &Context) {
 }
 
 impl Connector for Counter {
-    const SETTINGS: &'static [Setting] = &[TOPIC, COUNT, FAILING, PIN, CLOSE_TIME, WARNING];
+    const SETTINGS: &'static [Setting] = &[TOPIC, COUNT, FAILING, PIN, CLOSE_TIME, WARNING, PROGRESS];
 
     fn warnings(settings: &Settings) -> Vec<Problem> {
         let problem = Problem::new(&WARNING, format!("settings: {}", settings.text(&WARNING)));
@@ -101,6 +102,9 @@ impl Connector for Counter {
             return Err(Failure::fatal("as configured"));
         }
         warn("task", settings, context);
+        if let Some(progress) = settings.optional(&PROGRESS) {
+            context.report_progress("configured", progress);
+        }
         let offset = context.offset(&partition(task)).await?;
         note(&connector, format!("task {task} opened"));
         Ok(Counter {

@@ -1,4 +1,4 @@
-//! What users must know about a connector that still runs.
+//! What a connector that still runs tells its users: warnings and progress.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,28 +6,31 @@ use std::sync::Arc;
 
 use klamm_base::lock::Mutex;
 
-/// Maximum number of keys, which may come from the data. One last warning stands for all further ones.
+/// Maximum number of keys, which may come from the data. One last message stands for all further ones.
 const KEYS_MAX: usize = 1000;
 /// It sorts before the keys of connectors, so a shortened list has it too.
 const OVERFLOW_KEY: &str = "\0overflow";
 
 type Listener = dyn Fn(Option<&str>) + Send + Sync;
 
-/// The current warnings of a connector or a task, by a key that names their cause. Clones share them.
+/// The current warnings of a connector or a task, by a key that names their cause.
+pub type Warnings = Messages;
+
+/// Texts in the status of a connector or a task, with one for each key. Clones share them.
 #[derive(Clone, Default)]
-pub struct Warnings {
+pub struct Messages {
     messages: Arc<Mutex<BTreeMap<String, String>>>,
     listener: Option<Arc<Listener>>,
 }
 
-impl Warnings {
+impl Messages {
     /// For the worker: a clone that calls `listener` after each of its changes. The listener gets the message
     /// if its key is new.
-    pub fn with_listener(&self, listener: impl Fn(Option<&str>) + Send + Sync + 'static) -> Warnings {
-        Warnings { messages: self.messages.clone(), listener: Some(Arc::new(listener)) }
+    pub fn with_listener(&self, listener: impl Fn(Option<&str>) + Send + Sync + 'static) -> Messages {
+        Messages { messages: self.messages.clone(), listener: Some(Arc::new(listener)) }
     }
 
-    /// Adds a warning, or replaces the message of its key. Only the first message of a key is logged.
+    /// Adds a message, or replaces that of its key. Of warnings, only the first message of a key is logged.
     ///
     /// It formats the message and takes a lock, so do not call it for each record.
     pub fn set(&self, key: &str, message: impl fmt::Display) {
@@ -36,7 +39,7 @@ impl Warnings {
         let mut messages = self.messages.lock();
         if messages.len() >= KEYS_MAX && !messages.contains_key(key) {
             key = OVERFLOW_KEY;
-            message = format!("there were more than {KEYS_MAX} warnings; the others are not reported");
+            message = format!("there were more than {KEYS_MAX} messages; the others are not reported");
         }
         let earlier = messages.insert(key.to_owned(), message.clone());
         drop(messages);
@@ -47,7 +50,7 @@ impl Warnings {
         }
     }
 
-    /// Removes the warning with this key, if there is one.
+    /// Removes the message with this key, if there is one.
     pub fn clear(&self, key: &str) {
         let removed = self.messages.lock().remove(key);
         if removed.is_some() {
@@ -67,7 +70,7 @@ impl Warnings {
     }
 }
 
-impl fmt::Debug for Warnings {
+impl fmt::Debug for Messages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.all()).finish()
     }
@@ -100,6 +103,6 @@ mod tests {
         }
         let all = warnings.all();
         assert_eq!(all.len(), KEYS_MAX + 1);
-        assert!(all[0].starts_with("there were more than 1000 warnings"));
+        assert!(all[0].starts_with("there were more than 1000 messages"));
     }
 }
