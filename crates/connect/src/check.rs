@@ -84,7 +84,10 @@ fn examine(config: &WorkerConfig, plugins: &Plugins, connector: &StoredConnector
                         "this worker has several connectors named {class}; add the package to connector.class"
                     )
                 }
-                Some(class) => format!("this worker has no connector {class}"),
+                Some(class) => match runtime::replacement_advice(plugins, class) {
+                    Some(advice) => format!("this worker has no connector {class}. {advice}"),
+                    None => format!("this worker has no connector {class}"),
+                },
                 None => message,
             };
             Findings { obstacles: vec![obstacle], warnings: Vec::new(), notes: Vec::new() }

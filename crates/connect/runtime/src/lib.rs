@@ -38,6 +38,7 @@ mod warnings;
 mod worker;
 
 pub use config::classes::{ConnectorType, connector_type, find_class};
+pub use config::replacements::replacement_advice;
 pub use config::secrets::hide_secrets;
 pub use config::worker::{ExactlyOnce, Mode, WorkerConfig};
 pub use config::worker_table::WORKER_SETTINGS;

@@ -44,7 +44,7 @@ pub fn find_converter(
         |why: &str| Failure::fatal(format!("Invalid value {name} for {owner}configuration {setting}: {why}"));
     let Some(class) = find_class(plugins, name) else {
         let converters = names(plugins, &|factory| matches!(factory, Factory::Converter { .. }));
-        return Err(invalid(&not_found(&converters, name)));
+        return Err(invalid(&not_found(plugins, &converters, name)));
     };
     match class.factory {
         Factory::Converter { make, roles } if roles.contains(&role) => {

@@ -1,6 +1,8 @@
-//! The program. Only `offered` needs a broker; `interop/connect` has the other tests with brokers.
+//! The program. Only `offered` and `sinks` need a broker; `interop/connect` has the other tests with brokers.
 
+mod iceberg_classes;
 mod offered;
+mod sinks;
 
 use std::net::TcpListener;
 use std::process::Command;

@@ -8,7 +8,7 @@ use crate::debezium::{changed_fields, logical_topic, new_state, outbox, partitio
 use crate::fields::{
     cast, extract, flatten, hoist, insert, mask, replace, schema_metadata, timestamp, value_to_key,
 };
-use crate::{confluent, headers, predicates, routers};
+use crate::{confluent, headers, iceberg, predicates, routers};
 
 /// The whole name of one of Kafka's classes.
 macro_rules! kafka {
@@ -31,7 +31,7 @@ macro_rules! with_both_parts {
 
 /// Adds all transforms and predicates.
 pub fn register(plugins: Plugins) -> Plugins {
-    register_confluent(register_debezium(register_kafka(plugins)))
+    register_iceberg(register_confluent(register_debezium(register_kafka(plugins))))
 }
 
 fn register_kafka(plugins: Plugins) -> Plugins {
@@ -107,4 +107,21 @@ fn register_confluent(plugins: Plugins) -> Plugins {
             extract_topic(settings, None)
         })
         .transform("io.confluent.connect.transforms.TombstoneHandler", &[BEHAVIOR], handle_tombstones)
+}
+
+fn register_iceberg(plugins: Plugins) -> Plugins {
+    use iceberg::{copy, debezium, dms, metadata};
+    plugins
+        .transform("org.apache.iceberg.connect.transforms.CopyValue", copy::SETTINGS, copy::make)
+        .transform(
+            "org.apache.iceberg.connect.transforms.DebeziumTransform",
+            debezium::SETTINGS,
+            debezium::make,
+        )
+        .transform("org.apache.iceberg.connect.transforms.DmsTransform", &[], dms::make)
+        .transform(
+            "org.apache.iceberg.connect.transforms.KafkaMetadataTransform",
+            metadata::SETTINGS,
+            metadata::make,
+        )
 }

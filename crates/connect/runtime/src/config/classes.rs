@@ -5,6 +5,7 @@ use klamm_connect_api::plugin::{Class, Factory};
 use klamm_connect_api::{Plugins, Properties};
 
 use super::common::CONNECTOR_CLASS;
+use super::replacements::replacement_advice;
 use super::spelling::meant_class;
 
 /// Whether a connector writes to Kafka or reads from it.
@@ -83,21 +84,23 @@ pub(crate) fn find_connector(
              Classes found: {all}"
         ));
     }
-    let question =
-        meant_class(&classes, name).map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default();
+    let advice = advice(plugins, &classes, name).map(|advice| format!(". {advice}")).unwrap_or_default();
     Err(format!(
         "Failed to find any class that implements Connector and which name matches {name}, available \
-         connectors are: {all}{question}"
+         connectors are: {all}{advice}"
     ))
 }
 
-/// Java's message for a converter, a transform or a predicate that is not among `classes`, with the closest of these.
-pub(crate) fn not_found(classes: &[String], name: &str) -> String {
-    let question = meant_class(classes, name).map(|meant| format!(" Did you mean {meant}?"));
-    format!(
-        "Class {name} could not be found. Klamm cannot load Java plug-ins.{}",
-        question.unwrap_or_default()
-    )
+/// Java's message for a converter, a transform or a predicate that is not among `classes`, with advice.
+pub(crate) fn not_found(plugins: &Plugins, classes: &[String], name: &str) -> String {
+    let advice = advice(plugins, classes, name).map(|advice| format!(" {advice}")).unwrap_or_default();
+    format!("Class {name} could not be found. Klamm cannot load Java plug-ins.{advice}")
+}
+
+/// A sentence about the replacement of an unknown class, or else with the closest of `classes`.
+fn advice(plugins: &Plugins, classes: &[String], name: &str) -> Option<String> {
+    let question = || meant_class(classes, name).map(|meant| format!("Did you mean {meant}?"));
+    replacement_advice(plugins, name).or_else(question)
 }
 
 /// The names of the classes of one kind.

@@ -4,6 +4,7 @@
 //! - [`providers`]: placeholders; [`secrets`]: what messages must not contain
 //! - [`classes`]: plug-ins by their names; [`clients`]: Kafka's clients from properties; [`overrides`]: those of tasks
 //! - [`topic_creation`]: the topics that a source creates; [`spelling`]: what a misspelt name means
+//! - [`replacements`]: what to take instead of a missing class
 
 pub mod classes;
 pub mod clients;
@@ -11,6 +12,7 @@ pub mod common;
 pub mod connector;
 pub mod overrides;
 pub mod providers;
+pub mod replacements;
 pub mod secrets;
 pub mod spelling;
 pub mod topic_creation;

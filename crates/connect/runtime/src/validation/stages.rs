@@ -105,7 +105,7 @@ fn add_type(
     row.recommended = names(config.plugins, &family.contains);
     row.value = class.map(|class| class.name.to_owned());
     if class.is_none() {
-        let reason = not_found(&row.recommended, written);
+        let reason = not_found(config.plugins, &row.recommended, written);
         row.errors.push(format!("Invalid value {written} for configuration {name}: {reason}"));
     }
     class.copied()

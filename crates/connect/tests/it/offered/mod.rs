@@ -1,7 +1,7 @@
 //! What a release offers must work in every later one. These tests compare `klamm-connect` with the lists in
 //! `tests/offered` at the root of the repository, whose README says how to extend them.
 
-mod processes;
+pub mod processes;
 mod running;
 
 use klamm_connect::Setting;

@@ -58,15 +58,21 @@ impl Drop for Process {
     }
 }
 
-/// A broker and its address. Another process removes its directory when it is killed.
-pub fn broker() -> (Process, String) {
+/// Like [`klamm_connect`], for the broker's program.
+pub fn klamm() -> Command {
     let program = Path::new(PROGRAM).with_file_name("klamm");
     assert!(
         program.exists(),
         "this test needs a broker: run `cargo build` first, or `cargo test --workspace`"
     );
-    let process =
-        Process::spawn(Command::new(program).env_clear().args(["dev", "--test"]).stdin(Stdio::null()));
+    let mut command = Command::new(program);
+    command.env_clear().stdin(Stdio::null());
+    command
+}
+
+/// A broker and its address. Another process removes its directory when it is killed.
+pub fn broker() -> (Process, String) {
+    let process = Process::spawn(klamm().args(["dev", "--test"]));
     let description: Value = serde_json::from_str(&process.line_from("{")).expect("JSON");
     (process, description["bootstrap_servers"].as_str().expect("an address").to_owned())
 }

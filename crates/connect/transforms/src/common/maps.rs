@@ -52,6 +52,15 @@ impl HashedMap {
         HashedMap { entries: Vec::with_capacity(capacity), buckets: capacity.next_power_of_two() }
     }
 
+    /// Java: `new HashMap<>()`, and then `put` for each of these entries, whose names differ.
+    pub fn of(entries: impl IntoIterator<Item = (Arc<str>, Value)>) -> HashedMap {
+        let mut map = HashedMap::with_capacity(DEFAULT_BUCKETS);
+        for (name, value) in entries {
+            map.add(name, value);
+        }
+        map
+    }
+
     /// Java 25: `new HashMap<>(map)`.
     pub fn copy_of(entries: Vec<(Value, Value)>) -> HashedMap {
         let buckets = if entries.is_empty() {

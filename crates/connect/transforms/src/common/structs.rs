@@ -68,6 +68,16 @@ pub fn like(source: &Schema, kind: Type) -> SchemaBuilder {
     }
 }
 
+/// Like [`like`], with further fields after those of `source`.
+///
+/// # Errors
+/// As [`type_of`].
+pub fn extended(source: &Schema, added: impl IntoIterator<Item = Field>) -> Result<Schema, Failure> {
+    let mut fields = source.fields().to_vec();
+    fields.extend(added);
+    Ok(like(source, type_of(fields)?).build())
+}
+
 /// Replaces a null with the field's default, if `uses_defaults`.
 pub fn fill(field: &Field, value: &mut Value, uses_defaults: bool) {
     if uses_defaults

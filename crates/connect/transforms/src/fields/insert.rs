@@ -138,11 +138,8 @@ impl InsertField {
         for (_, content) in &self.additions {
             values.push(content.value_for_struct(record, origin)?);
         }
-        let schema = self.schemas.get_or_derive(old, || {
-            let mut fields = old.fields().to_vec();
-            fields.extend(self.additions.iter().map(|(field, _)| field.clone()));
-            Ok(structs::like(old, structs::type_of(fields)?).build())
-        })?;
+        let added = self.additions.iter().map(|(field, _)| field.clone());
+        let schema = self.schemas.get_or_derive(old, || structs::extended(old, added))?;
         *self.part.of(record) = structs::data(schema, values);
         Ok(())
     }
