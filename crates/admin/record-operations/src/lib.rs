@@ -7,6 +7,7 @@
 //! - [`selection`]: which records a user asks for
 //! - [`content`]: keys and values as text, and filters for them
 //! - [`read`]: pages, streams and the live tail; [`write`]: new records
+//! - [`sample`]: the forms of a topic's keys and values
 //! - [`files`]: records as JSON lines and CSV, in both directions
 //! - [`jobs`]: the unfinished records of a share group; [`letters`]: its dead ones
 //! - [`links`]: compares the copies of a link with their source
@@ -17,5 +18,6 @@ pub mod jobs;
 pub mod letters;
 pub mod links;
 pub mod read;
+pub mod sample;
 pub mod selection;
 pub mod write;

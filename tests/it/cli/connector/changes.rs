@@ -22,6 +22,10 @@ fn a_connector_is_validated_and_then_created() {
     assert!(shell.fails("connector create new -c a=b").contains("--name"));
     let misspelt = shell.fails("connector create new.json -c connector.class=FileStreamSorce");
     assert!(misspelt.contains("Did you mean FileStreamSource?"), "{misspelt}");
+    let unknown = recorded("PUT /connector-plugins/FileStreamSorce/config/validate").unwrap().1;
+    worker.respond("PUT /connector-plugins/older.FileStreamSinkConnector/config/validate", 1, 500, unknown);
+    let moved = shell.fails("connector create new.json -c connector.class=older.FileStreamSinkConnector");
+    assert!(moved.contains("Did you mean org.apache.kafka.connect.file.FileStreamSinkConnector?"), "{moved}");
     worker.respond(VALIDATE, 1, 200, recorded(&format!("invalid {VALIDATE}")).unwrap().1);
     let invalid = shell.fails("connector create new.json");
     assert!(

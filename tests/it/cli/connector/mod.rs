@@ -4,6 +4,7 @@ mod changes;
 mod connections;
 mod questions;
 mod repairs;
+mod tables;
 mod worker;
 
 use crate::harness::Shell;

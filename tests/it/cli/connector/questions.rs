@@ -36,6 +36,33 @@ fn states_and_errors_are_shown_without_brokers() {
 }
 
 #[test]
+fn progress_is_shown_beside_warnings_and_is_no_problem() {
+    let worker = Worker::start();
+    let shell = shell(&worker.url);
+    let respond = |tasks: Value| {
+        let status = json!({"connector": {"state": "RUNNING"}, "tasks": tasks});
+        worker.respond("GET /connectors/out/status", usize::MAX, 200, status);
+    };
+    let first = json!({"id": 0, "state": "RUNNING", "progress": ["12 files with hunter2"]});
+    respond(json!([first]));
+    let healthy = shell.ok("connector describe out");
+    assert!(
+        healthy.contains("Progress\n12 files with [hidden]\n") && !healthy.contains("Warning"),
+        "{healthy}"
+    );
+
+    let second =
+        json!({"id": 1, "state": "FAILED", "trace": "gone", "warnings": ["late"], "progress": ["none"]});
+    respond(json!([first, second]));
+    let described = shell.ok("connector describe out");
+    for part in ["Warnings\nlate\n", "task 1: none\n", "Trace of task 1\ngone"] {
+        assert!(described.contains(part), "{part}: {described}");
+    }
+    let lines = json!(["task 0: 12 files with [hidden]", "task 1: none"]);
+    assert_eq!(shell.json("connector describe out")["progress"], lines);
+}
+
+#[test]
 fn lag_comes_only_from_the_cluster_of_the_workers() {
     let (dev, worker) = (Dev::with("--registry-port off"), Worker::start());
     dev.ok("topic create lines -p 1");

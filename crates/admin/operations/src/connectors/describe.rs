@@ -27,6 +27,8 @@ pub struct Connector {
     /// The error of the connector itself.
     pub trace: Option<String>,
     pub tasks: Vec<ConnectorTask>,
+    /// How far the connector and its tasks have come, in their own words. Java's workers report none.
+    pub progress: Vec<String>,
     /// Secrets are `[hidden]`.
     pub config: Properties,
     /// The topics that the connector has used.
@@ -67,7 +69,7 @@ pub fn describe<'a>(
         let offsets = optional(offsets, "the offsets", &mut missing).unwrap_or_default();
         missing.iter_mut().for_each(|part| part.fault.message = secrets.hide(&part.fault.message));
 
-        let Status { summary, trace, tasks } = Status::of(name, &info, &status, &secrets);
+        let Status { summary, trace, tasks, progress } = Status::of(name, &info, &status, &secrets);
         let mut one = [Lagging { summary, config, positions: Vec::new() }];
         lag::add(connect, cluster, &mut one).await;
         let [Lagging { summary, config, positions }] = one;
@@ -77,7 +79,7 @@ pub fn describe<'a>(
             .collect();
         let topics = names(&topics.unwrap_or_default()[name]["topics"]);
         let offsets = items(&offsets["offsets"]).iter().map(|it| offset(it, &secrets)).collect();
-        Ok(Connector { summary, trace, tasks, config, topics, offsets, positions, missing })
+        Ok(Connector { summary, trace, tasks, progress, config, topics, offsets, positions, missing })
     })
 }
 

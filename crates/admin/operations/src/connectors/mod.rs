@@ -6,6 +6,7 @@
 //! - `list`: all connectors; `describe`: one; `plugins`: the classes and their settings
 //! - `change`: what changes have in common; `configure`: create and set; `file`: their input; `control`: the other changes
 //! - `offsets`: shows and changes them; `actions`: snapshots and comparisons; `copy`: the two connectors that copy a database
+//! - `table`: the sink that writes a topic to an Iceberg table; `planned`: what it shares with `copy`
 
 mod actions;
 mod change;
@@ -19,9 +20,11 @@ mod file;
 mod lag;
 mod list;
 mod offsets;
+mod planned;
 mod plugins;
 mod secrets;
 mod status;
+mod table;
 mod trace;
 mod workers;
 
@@ -35,7 +38,9 @@ pub use describe::{Connector, ConnectorOffset, describe};
 pub use lag::end_offset;
 pub use list::{ConnectorQuery, ConnectorSort, all, list};
 pub use offsets::{AlterOffsets, OffsetEdit, SinkPosition, offsets};
+pub use planned::PlannedConnector;
 pub use plugins::{Plugin, PluginSetting, plugin_settings, plugins};
 pub use secrets::HIDDEN;
 pub use status::{ConnectorState, ConnectorSummary, ConnectorTask, ConnectorType};
+pub use table::{RecordPart, Serialization, TableSink, TopicContent, TopicTable};
 pub use workers::{TOKEN, URL, USER_INFO, is_setting};

@@ -91,10 +91,14 @@ pub fn absent<'a>(connect: &'a Connect, class: &'a str, all_types: bool) -> Loca
             let simple = plugin.class.rsplit('.').next().unwrap_or_default();
             names.extend([plugin.class.as_str(), simple, simple.trim_end_matches("Connector")]);
         }
-        let remedy = match similar(class.trim(), &names) {
-            Some(meant) => format!("Did you mean {meant}?"),
-            None => "`klamm connector plugins` shows the classes.".to_owned(),
-        };
+        // A class can have moved to another package.
+        let simple = class.trim().rsplit_once('.').map(|(_, simple)| format!(".{simple}"));
+        let moved = simple.and_then(|simple| names.iter().copied().find(|name| name.ends_with(&simple)));
+        let remedy =
+            match moved.filter(|moved| *moved != class.trim()).or_else(|| similar(class.trim(), &names)) {
+                Some(meant) => format!("Did you mean {meant}?"),
+                None => "`klamm connector plugins` shows the classes.".to_owned(),
+            };
         Fault::not_found(format_args!("the worker has no class {class}")).with_remedy(remedy)
     })
 }

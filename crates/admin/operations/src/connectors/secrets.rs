@@ -8,7 +8,7 @@ use klamm_config::Properties;
 pub const HIDDEN: &str = "[hidden]";
 
 /// Parts of the names of secrets.
-const NAMES: [&str; 19] = [
+const NAMES: [&str; 20] = [
     "password",
     ".pass.",
     "pwd",
@@ -25,6 +25,7 @@ const NAMES: [&str; 19] = [
     "api.key",
     "apikey",
     "account.key",
+    "sse.key",
     "keyfile",
     "authorization",
     "connection.string",

@@ -87,6 +87,7 @@ pub struct Status {
     pub summary: ConnectorSummary,
     pub trace: Option<String>,
     pub tasks: Vec<ConnectorTask>,
+    pub progress: Vec<String>,
 }
 
 impl Status {
@@ -132,7 +133,7 @@ impl Status {
             last_error,
             warnings: warnings(status, secrets),
         };
-        Status { summary, trace: own.trace, tasks }
+        Status { summary, trace: own.trace, tasks, progress: progress(status, secrets) }
     }
 }
 
@@ -147,6 +148,20 @@ fn warnings(status: &Value, secrets: &Secrets) -> Vec<String> {
         }
     }
     warnings
+}
+
+/// If there are several tasks, each line of one begins with its number.
+fn progress(status: &Value, secrets: &Secrets) -> Vec<String> {
+    let tasks = items(&status["tasks"]);
+    let mut lines = Vec::new();
+    for job in std::iter::once(&status["connector"]).chain(tasks) {
+        let id = job["id"].as_i64().filter(|_| tasks.len() > 1);
+        let label = id.map(|id| format!("task {id}: ")).unwrap_or_default();
+        for line in items(&job["progress"]) {
+            lines.push(format!("{label}{}", secrets.hide(text(line))));
+        }
+    }
+    lines
 }
 
 fn instance(status: &Value, secrets: &Secrets) -> ConnectorTask {

@@ -82,6 +82,25 @@ pub fn page<'a>(
     })
 }
 
+/// The first records of a selection, up to its limit.
+///
+/// # Errors
+/// As [`page`], or no record was found and a partition cannot be read.
+pub(crate) async fn first_records(cluster: &Cluster, selection: &Selection) -> Result<Vec<ConsumedRecord>> {
+    let limit = selection.limit.unwrap_or(LIMIT_DEFAULT);
+    let mut scan = Scan::stream(cluster, Schemas::default(), selection).await?;
+    let mut first = Vec::new();
+    while first.len() < limit
+        && let Some(records) = scan.next(limit - first.len()).await?
+    {
+        first.extend(records);
+    }
+    if first.is_empty() {
+        scan.check_complete()?;
+    }
+    Ok(first)
+}
+
 /// # Errors
 /// There is no such record, or it cannot be read.
 pub fn record<'a>(

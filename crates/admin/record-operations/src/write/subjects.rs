@@ -9,8 +9,7 @@ use klamm_operations::{Fault, LocalBoxFuture, Result};
 
 use super::writer::Draft;
 use crate::content::decode::Part;
-use crate::content::schemas::Schemas;
-use crate::read::scan::Scan;
+use crate::read::browse::first_records;
 use crate::selection::Selection;
 
 /// Maximum time for the registry's answer.
@@ -104,14 +103,7 @@ fn are_plain(part: Part, records: &[ConsumedRecord]) -> bool {
 
 async fn newest(cluster: &Cluster, topic: &str) -> Result<Vec<ConsumedRecord>> {
     let selection = Selection { name: topic.to_owned(), limit: Some(SAMPLES), ..Selection::default() };
-    let mut scan = Scan::stream(cluster, Schemas::default(), &selection).await?;
-    let mut newest = Vec::new();
-    while newest.len() < SAMPLES
-        && let Some(records) = scan.next(SAMPLES - newest.len()).await?
-    {
-        newest.extend(records);
-    }
-    Ok(newest)
+    first_records(cluster, &selection).await
 }
 
 /// Returns `None` only if the registry says that it has no subject for this part.

@@ -5,20 +5,17 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use klamm_client_core::Cluster;
 use klamm_operations::connectors::{Connect, CopyDatabase, CopyProgress, CopySettings, DatabaseUrl};
-use klamm_operations::{Fault, FaultKind, Mode, Result};
+use klamm_operations::{Fault, Mode, Result};
 use serde_json::json;
 
+use super::polls::next_answer;
 use crate::context::Context;
 use crate::exit::Done;
 use crate::output::{Progress, Tone, notify};
 use crate::parse;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Time between two lines about the progress, for logs, which have no progress bar.
 const TELL_INTERVAL: Duration = Duration::from_secs(10);
-/// Maximum time for which an error is not believed: a restarted task is still shown as failed, and a new topic has no leader.
-const SETTLING_TIME: Duration = Duration::from_secs(3);
-const OUTAGE_MAX: Duration = Duration::from_secs(60);
 /// Time in which the warnings of a copy that follows may still end, before they are shown.
 const REPAIR_TIME: Duration = Duration::from_secs(10);
 
@@ -122,18 +119,11 @@ async fn follow(
 ) -> Result<CopyProgress> {
     let mut state = CopyProgress::default();
     let mut bar = Progress::start();
-    let [mut answered, mut told, mut behind] = [Instant::now(); 3];
+    let [mut told, mut behind] = [Instant::now(); 2];
     let mut told_warnings = Vec::new();
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        if let Err(fault) = state.update(connectors, connect, cluster).await {
-            let patience = if fault.kind == FaultKind::Unavailable { OUTAGE_MAX } else { SETTLING_TIME };
-            if answered.elapsed() > patience {
-                return Err(fault);
-            }
-            continue;
-        }
-        answered = Instant::now();
+        next_answer(async || state.update(connectors, connect, cluster).await).await?;
+        let answered = Instant::now();
         let is_behind = !state.follows || state.is_repairing();
         if is_behind {
             behind = answered;

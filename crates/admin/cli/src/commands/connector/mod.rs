@@ -4,6 +4,8 @@ mod actions;
 mod copy;
 mod flags;
 mod offsets;
+mod polls;
+mod table;
 mod view;
 
 use std::time::Duration;
@@ -26,6 +28,7 @@ use actions::{SnapshotFlags, VerifyFlags};
 use copy::CopyFlags;
 use flags::{CreateFlags, NewConnector, SetFlags};
 use offsets::{SetOffsetFlags, SkipFlags};
+pub use table::TableFlags;
 use view::Action;
 
 /// Maximum time for the connection to the brokers, which only the lag needs.

@@ -72,6 +72,9 @@ pub fn connector(page: &mut Page, connector: &Connector) {
     if !summary.warnings.is_empty() {
         page.section("Warnings").text(&summary.warnings.join("\n"));
     }
+    if !connector.progress.is_empty() {
+        page.section("Progress").text(&connector.progress.join("\n"));
+    }
     if !connector.tasks.is_empty() {
         page.section("Tasks")
             .table(&connector.tasks)

@@ -5,6 +5,7 @@ mod view;
 
 use clap::Subcommand;
 
+use super::connector::TableFlags;
 use crate::context::Context;
 use crate::exit::Done;
 
@@ -30,6 +31,14 @@ pub enum Verb {
     DeleteRecords(changes::Truncate),
     /// Make the first replica of each partition its leader
     ElectLeaders(changes::Elect),
+    /// Create a connector that writes a topic to an Iceberg table
+    #[command(
+        after_help = "Examples:\n  klamm topic table orders --catalog https://lake.example/catalog --name shop.orders --key id\n  \
+        klamm topic table clicks --catalog http://localhost:8181 --set iceberg.catalog.s3.endpoint=http://localhost:9000\n\n\
+        Debezium's events replace and delete rows without --key. Logins for the catalog, the storage and the\n\
+        Schema Registry need --set, and can be placeholders of the worker."
+    )]
+    Table(TableFlags),
 }
 
 pub async fn run(verb: Verb, context: &Context) -> Done {
@@ -41,6 +50,7 @@ pub async fn run(verb: Verb, context: &Context) -> Done {
         Verb::Delete(flags) => flags.run(context).await,
         Verb::DeleteRecords(flags) => flags.run(context).await,
         Verb::ElectLeaders(flags) => flags.run(context).await,
+        Verb::Table(flags) => Box::pin(flags.run(context)).await,
     }
 }
 

@@ -9,11 +9,10 @@ use serde_json::Value;
 
 use super::super::client::Connect;
 use super::super::offsets::offsets;
-use super::super::status::{ConnectorState, Status};
 use super::settings::CopySettings;
 use crate::brokers::layout::Layout;
 use crate::brokers::offsets::{OffsetRange, ranges};
-use crate::{Fault, LocalBoxFuture, Result};
+use crate::{LocalBoxFuture, Result};
 
 /// Parts of the sink's warnings, which the status has only as texts.
 const DOUBT: &str = "may differ from its source";
@@ -58,7 +57,7 @@ impl CopyProgress {
     ) -> LocalBoxFuture<'a, Result<()>> {
         Box::pin(async move {
             let [source, sink] = connectors;
-            self.warnings = [warnings(source, connect).await?, warnings(sink, connect).await?].concat();
+            self.warnings = [source.warnings(connect).await?, sink.warnings(connect).await?].concat();
             if !self.has_snapshot_ended {
                 // The records precede their offset, so the topics are asked afterwards.
                 let has_ended =
@@ -82,29 +81,6 @@ impl CopyProgress {
             Ok(())
         })
     }
-}
-
-/// Fails if the connector has.
-async fn warnings(connector: &CopySettings, connect: &Connect) -> Result<Vec<String>> {
-    let name = &connector.name;
-    let Status { mut summary, trace, tasks } = connector.status(connect).await?;
-    if summary.has_failed() {
-        // The summary has only the beginning, and the remedy is at the end.
-        let failed = tasks.into_iter().filter(|task| task.state == ConnectorState::Failed);
-        let trace = trace.into_iter().chain(failed.filter_map(|task| task.trace)).next().unwrap_or_default();
-        let fault = Fault::invalid(format_args!(
-            "connector {name} has failed: {}",
-            trace.lines().next().unwrap_or_default()
-        ));
-        return Err(fault.with_remedy("Remove the cause, and run this command again."));
-    }
-    summary
-        .warnings
-        .extend(summary.last_error.map(|error| format!("Connector {name} tries again after: {error}")));
-    if matches!(summary.state, ConnectorState::Paused | ConnectorState::Stopped) {
-        summary.warnings.push(format!("Connector {name} waits for `klamm connector resume {name}`"));
-    }
-    Ok(summary.warnings)
 }
 
 /// Reads an offset in Debezium's format.

@@ -2,13 +2,10 @@
 
 use klamm_base::percent::encode;
 use klamm_config::Properties;
-use serde::Serialize;
 
-use super::super::secrets::Secrets;
+use super::super::planned::{Pairs, PlannedConnector, add};
 use super::url::{DatabaseUrl, Product};
 use crate::{Fault, Result};
-
-type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 /// Maximum length of a slot's name in PostgreSQL.
 const SLOT_MAX: usize = 63;
@@ -78,21 +75,8 @@ pub struct CopyDatabase {
     pub sink_settings: Properties,
 }
 
-/// One connector, in the form of a file for `klamm connector create`.
-#[derive(Clone, Serialize)]
-pub struct CopySettings {
-    pub name: String,
-    pub config: Properties,
-}
-
-impl CopySettings {
-    pub fn without_secrets(&self) -> CopySettings {
-        let secrets = Secrets::new(Vec::new(), &[&self.config]);
-        let shown =
-            self.config.iter().map(|(name, value)| (secrets.without_salts(name), secrets.shown(name, value)));
-        CopySettings { name: self.name.clone(), config: shown.collect() }
-    }
-}
+/// The source or the sink of a copy.
+pub type CopySettings = PlannedConnector;
 
 impl CopyDatabase {
     /// The source and the sink.
@@ -225,10 +209,6 @@ impl CopyDatabase {
 /// A slot's name cannot have a hyphen, and the copies `a-b` and `a_b` must not share a slot.
 fn slot(name: &str) -> String {
     format!("{}_copy", name.replace('-', "__"))
-}
-
-fn add(config: &mut Properties, pairs: Pairs<'_>) {
-    config.extend(pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())));
 }
 
 /// The regular expression that matches only this name, as an entry of a list.

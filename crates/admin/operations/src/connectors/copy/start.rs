@@ -5,11 +5,7 @@ use klamm_client_core::Cluster;
 use super::super::change::ConnectorChange;
 use super::super::client::Connect;
 use super::super::configure::CreateConnector;
-use super::super::control::{RestartConnector, ResumeConnector};
 use super::super::lag::same_cluster;
-use super::super::offsets::{AlterOffsets, OffsetEdit};
-use super::super::secrets::Secrets;
-use super::super::status::{ConnectorState, Status, config};
 use super::settings::CopySettings;
 use crate::brokers::layout::Layout;
 use crate::{Fault, FaultKind, LocalBoxFuture, Mode, Result};
@@ -67,53 +63,6 @@ impl CopySettings {
     /// Whether a topic is one of this source.
     pub(super) fn owns(&self, topic: &str) -> bool {
         topic.strip_prefix(&self.name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-    }
-
-    /// It begins stopped, because a deleted connector of its name may have left offsets.
-    fn creation(&self) -> CreateConnector {
-        let initial_state = Some(ConnectorState::Stopped);
-        CreateConnector { name: self.name.clone(), config: self.config.clone(), initial_state }
-    }
-
-    /// Fails if a connector of this name has other settings.
-    async fn exists(&self, connect: &Connect) -> Result<bool> {
-        let mut stored = match connect.find(&self.name).await {
-            Err(fault) if fault.kind == FaultKind::NotFound => return Ok(false),
-            found => config(&found?.1),
-        };
-        stored.remove("name");
-        let mut names = stored.keys().chain(self.config.keys());
-        let Some(name) = names.find(|name| stored.get(*name) != self.config.get(*name)) else {
-            return Ok(true);
-        };
-        let name = Secrets::new(Vec::new(), &[&stored, &self.config]).without_salts(name);
-        let fault = Fault::new(
-            FaultKind::Conflict,
-            format_args!("connector {} exists with another {name}", self.name),
-        );
-        Err(fault.with_remedy("Choose another --name, or change the connector with `klamm connector set`."))
-    }
-
-    pub(super) async fn status(&self, connect: &Connect) -> Result<Status> {
-        let (path, info) = connect.find(&self.name).await?;
-        let status = Status::fetch(connect, &path).await?;
-        Ok(Status::of(&self.name, &info, &status, &Secrets::new(Vec::new(), &[&self.config])))
-    }
-
-    /// `is_new` says that it has not run yet, unless it is running now.
-    async fn run(&self, connect: &Connect, is_new: bool) -> Result<()> {
-        let name = || self.name.clone();
-        let summary = self.status(connect).await?.summary;
-        if summary.has_failed() {
-            RestartConnector { name: name(), all: false, task: None }.run(connect, Mode::Apply).await?;
-        }
-        let is_stopped = summary.tasks_total == 0
-            && matches!(summary.state, ConnectorState::Stopped | ConnectorState::Unassigned);
-        // The sink's offsets in the target outlast those of its group.
-        if is_new && is_stopped {
-            AlterOffsets { name: name(), edit: OffsetEdit::Reset }.run(connect, Mode::Apply).await?;
-        }
-        ResumeConnector { name: name() }.run(connect, Mode::Apply).await.map(drop)
     }
 }
 

@@ -1,9 +1,9 @@
-// One connector: its tasks and errors, topics, lag, offsets and settings.
+// One connector: its progress, tasks and errors, topics, lag, offsets and settings.
 
 import { api, session } from '../../kit/api.js';
 import { code, copyButton } from '../../kit/code.js';
 import { h } from '../../kit/dom.js';
-import { count, MISSING, name, sentence } from '../../kit/format.js';
+import { count, MISSING, name, sentence, visibleText } from '../../kit/format.js';
 import { localList } from '../../kit/list.js';
 import { live } from '../../kit/live.js';
 import { badge, card, changeButton, nameLink, pageHeader, stat, stats, tabs } from '../../kit/parts.js';
@@ -45,6 +45,11 @@ function figures(summary) {
     stat('Tasks running', `${count(summary.tasks_running)} of ${count(summary.tasks_total)}`),
     stat('Tasks failed', count(failed), { tone: failed ? 'danger' : undefined }),
     stat('Lag', lag(summary), { detail }));
+}
+
+/** @param {Connector} connector */
+function progressCard({ progress }) {
+  return progress.length > 0 && card({ title: 'Progress' }, progress.map((line) => h('p', { class: 'connector-progress' }, visibleText(line))));
 }
 
 /** Tasks with the same trace share a card. @param {Connector} connector */
@@ -113,7 +118,7 @@ function content(connector, chosen) {
   ];
   const shown = views.find(({ tab }) => tab === chosen) ?? views[0];
   const links = views.map((view) => ({ ...view, href: path`/connectors/${connector.summary.name}/${view.tab}`, current: view === shown }));
-  return [missingNotice(connector.missing), warningsOf(connector.summary), figures(connector.summary), tabs('Views of the connector', links), shown.draw(connector)];
+  return [missingNotice(connector.missing), warningsOf(connector.summary), figures(connector.summary), progressCard(connector), tabs('Views of the connector', links), shown.draw(connector)];
 }
 
 /** @param {import('../../kit/parts.js').Page} page */

@@ -29,6 +29,7 @@ import { card, pageHeader, status } from '../../kit/parts.js';
  * @property {Summary} summary
  * @property {string | null} trace
  * @property {Task[]} tasks
+ * @property {string[]} progress
  * @property {Record<string, string>} config
  * @property {string[]} topics
  * @property {{ partition: unknown, offset: unknown }[]} offsets
