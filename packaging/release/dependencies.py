@@ -47,7 +47,8 @@ class Dependency:
 
 @cache
 def packages(target: str) -> dict[tuple[str, str], Package]:
-    metadata = output_of("cargo", "metadata", "--locked", "--format-version=1", "--filter-platform", target)
+    options = ["--locked", "--format-version=1", "--features=klamm-connect/iceberg"]
+    metadata = output_of("cargo", "metadata", *options, "--filter-platform", target)
     return {(package["name"], package["version"]): package for package in json.loads(metadata)["packages"]}
 
 
@@ -55,6 +56,8 @@ def packages(target: str) -> dict[tuple[str, str], Package]:
 def of_program(program: str, target: str) -> frozenset[Dependency]:
     """Macros and build scripts run in the compiler, so their crates are not shipped."""
     options = ["--locked", "--edges=normal,no-proc-macro", "--prefix=none", "--color=never"]
+    if program == "klamm-connect":
+        options.append("--features=iceberg")
     tree = output_of("cargo", "tree", *options, "--package", program, "--target", target)
     known = packages(target)
     found = set()

@@ -112,6 +112,7 @@ pub fn built_in() -> Plugins {
         klamm_connect_datagen::register,
         klamm_connect_debezium_mysql::register,
         klamm_connect_debezium_postgres::register,
+        klamm_connect_iceberg::register,
         klamm_connect_jdbc::register,
         klamm_connect_mirror::register,
         klamm_connect_s3::register,

@@ -23,13 +23,18 @@ duckdb)
   need_conda duckdb duckdb-cli=1.4
   echo "$INTEROP_WORK/duckdb/bin"
   ;;
+iceberg)
+  need_conda other-stores seaweedfs=4.18 rclone=1.73.3
+  need_venv iceberg-python "$interop/connect/iceberg/requirements.txt"
+  echo "$INTEROP_WORK/other-stores/bin:$INTEROP_WORK/iceberg-python/bin"
+  ;;
 opensearch)
   install_opensearch() { fetch "$repo/examples/wikimedia/opensearch.sh" install "$INTEROP_WORK/opensearch"; }
   alone install_opensearch
   echo "$INTEROP_WORK/opensearch/bin"
   ;;
 *)
-  echo "a page can need postgresql, mysql, minio, duckdb or opensearch, but not $1" >&2
+  echo "a page can need postgresql, mysql, minio, duckdb, iceberg or opensearch, but not $1" >&2
   exit 2
   ;;
 esac

@@ -39,7 +39,8 @@ def check(path: Path, options: argparse.Namespace) -> str:
     needs = [step.argument for step in steps if isinstance(step, Instruction) and step.verb == "needs"]
     if not count and not any(isinstance(step, Instruction) for step in steps):
         return "nothing to run"
-    if needs and options.quick:
+    # The usual worker is built without the Iceberg sink.
+    if (needs and options.quick) or ("iceberg" in needs and not options.pages):
         return f"not run, because it needs {' and '.join(needs)}"
     if not needs and options.servers:
         return "not run"

@@ -45,6 +45,14 @@ for server in "$@"; do
     start env MINIO_UPDATE=off minio server --address 127.0.0.1:9000 "$folder/objects"
     wait_until curl --fail 127.0.0.1:9000/minio/health/cluster
     ;;
+  duckdb-extensions)
+    # DuckDB cannot download them here, so they are put where it looks first.
+    for extension in "$INTEROP_WORK"/iceberg-python/lib/*/site-packages/duckdb_extension_*/extensions/*/*.duckdb_extension; do
+      place=~/.duckdb/extensions/$(basename "${extension%/*}")/$(duckdb -csv -noheader -c 'PRAGMA platform')
+      mkdir -p "$place"
+      ln -s "$extension" "$place"
+    done
+    ;;
   opensearch)
     # On a busy machine it starts too slowly for one command, so the page waits for it in further steps.
     start "$CHECKOUT/examples/wikimedia/opensearch.sh" run "$INTEROP_WORK/opensearch" "$folder" 9200

@@ -2,11 +2,13 @@
 //!
 //! - [`data`]: schemas and values; [`record`]: records; [`offsets`]: the positions of sources and sinks
 //! - [`settings`]: one table for parsing, validation and documentation; [`pattern`]: Java's regular expressions
-//! - [`failure`]: the three kinds of errors; [`placeholder`]: Debezium's marks for unchanged large values
+//! - [`failure`]: the three kinds of errors
+//! - [`change`]: Debezium's events; [`placeholder`]: its marks for unchanged large values
 //! - [`plugin`]: the traits, and the list of a worker's classes; [`refill`]: the repair of a table's copy
 //!
 //! Not in this crate: I/O, threads, a runtime.
 
+pub mod change;
 pub mod data;
 pub mod failure;
 pub mod offsets;
@@ -26,8 +28,8 @@ pub use klamm_base::TopicPartition;
 pub use offsets::{Fields, SinkOffset, SinkOffsets, SourceOffset};
 pub use pattern::Pattern;
 pub use plugin::{
-    Action, Batch, Connector, Context, ConvertFault, Converter, Counter, Gauge, LocalFuture, Metrics, Paused,
-    Plugins, Predicate, Receipt, Role, Sink, Source, Tasks, Transform, Verdict, Warnings,
+    Action, Batch, Connector, Context, ConvertFault, Converter, Counter, Gauge, LocalFuture, Messages,
+    Metrics, Paused, Plugins, Predicate, Receipt, Role, Sink, Source, Tasks, Transform, Verdict, Warnings,
 };
 pub use record::{Header, Origin, Record, SinkRecord};
 pub use settings::{Importance, Problem, Properties, Setting, Settings};

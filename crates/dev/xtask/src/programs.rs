@@ -53,6 +53,9 @@ pub fn build(repo: &Repo, program: &str, profile: &str, target: Option<&str>) ->
         cargo.args([target, "cargo"]);
     }
     cargo.args(["build", "--locked", "--profile", profile, "--package", program]);
+    if program == "klamm-connect" {
+        cargo.args(["--features", "iceberg"]);
+    }
     succeed(cargo.current_dir(&repo.root))?;
     let folder = if profile == "dev" { "debug" } else { profile };
     Ok(repo.target().join(target.unwrap_or_default()).join(folder).join(program))

@@ -4,6 +4,7 @@
 //! * `store` – the interface; `environment` – what it takes from the process; `fault` – why it cannot be set up
 //! * `object` – what all objects have; `directory` – objects as files; `bucket` – objects in a bucket
 //! * `providers` – what differs between the services; `credentials` – their keys and tokens
+//! * `signer` – uses these for other services of Amazon
 //! * `library` – conversions for the crate `object_store`
 //! * `blocking` – threads for work that may hang
 //! * `text`, `time`, `xml` – the encodings of the services
@@ -22,6 +23,7 @@ pub mod fuzzing;
 mod library;
 mod object;
 mod providers;
+mod signer;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -32,6 +34,7 @@ mod xml;
 pub use environment::{Environment, proxy_address};
 pub use fault::SetupFault;
 pub use object::Listed;
+pub use signer::AwsSigner;
 pub use store::{Store, StoreFuture};
 
 /// The logger of this crate's lines.

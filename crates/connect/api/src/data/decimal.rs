@@ -86,6 +86,12 @@ impl Decimal {
         self.digits.len()
     }
 
+    /// The unscaled number; `None` if it needs more than 128 bits.
+    pub fn unscaled(&self) -> Option<i128> {
+        let magnitude: i128 = self.digits.parse().ok()?;
+        Some(if self.is_negative { -magnitude } else { magnitude })
+    }
+
     /// The unscaled number in two's complement, in as few bytes as possible.
     pub fn to_bytes(&self) -> Vec<u8> {
         // The number in words of 32 bits, the lowest first.

@@ -2,7 +2,7 @@
 
 /// The groups in the order in which they run.
 ///
-/// The four parts should take about the same time, which `cargo xtask ci --list` prints. Suites that share a build or an
+/// The five parts should take about the same time, which `cargo xtask ci --list` prints. Suites that share a build or an
 /// installation belong in the same part, because continuous integration starts from a fresh clone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
@@ -16,13 +16,22 @@ pub enum Group {
     Clients,
     /// Connect, Streams and whole applications. These share the databases and OpenSearch.
     Connect,
+    /// The sinks that write tables and files. The Iceberg sink needs a build of its own.
+    Tables,
     /// Runs only when named: the benchmarks, and the steps that build much of the workspace again.
     Slow,
 }
 
 impl Group {
-    pub const ALL: [Group; 6] =
-        [Group::Fixed, Group::Brokers, Group::Storage, Group::Clients, Group::Connect, Group::Slow];
+    pub const ALL: [Group; 7] = [
+        Group::Fixed,
+        Group::Brokers,
+        Group::Storage,
+        Group::Clients,
+        Group::Connect,
+        Group::Tables,
+        Group::Slow,
+    ];
 
     /// The name on the command line. No step has the same one.
     pub fn name(self) -> &'static str {
@@ -32,6 +41,7 @@ impl Group {
             Group::Storage => "storage-and-tools",
             Group::Clients => "clients-and-security",
             Group::Connect => "connect-and-streams",
+            Group::Tables => "tables-and-files",
             Group::Slow => "slow",
         }
     }

@@ -1,6 +1,6 @@
 //! Continuous integration: selects steps from the [`table`], and has the [`runner`] run them.
 //!
-//! All steps together take hours, so each is in a [`group`]. A default run has the fixed steps and one of four parts, and
+//! All steps together take hours, so each is in a [`group`]. A default run has the fixed steps and one of five parts, and
 //! ends by a [`deadline`]. The parts take turns, see [`rotation`], and the [`records`] say when each step last passed.
 
 mod day;

@@ -55,8 +55,10 @@ mod tests {
     fn the_parts_take_turns() {
         let root = tempfile::tempdir().unwrap();
         std::fs::create_dir(root.path().join(".ci")).unwrap();
-        std::fs::write(root.path().join(FILE), "connect-and-streams\r\n").unwrap();
-        for expected in [Group::Brokers, Group::Storage, Group::Clients, Group::Connect].repeat(2) {
+        std::fs::write(root.path().join(FILE), "tables-and-files\r\n").unwrap();
+        for expected in
+            [Group::Brokers, Group::Storage, Group::Clients, Group::Connect, Group::Tables].repeat(2)
+        {
             assert_eq!(advance(root.path()), Ok(expected));
             assert_eq!(part(root.path()), Ok(expected));
         }

@@ -178,6 +178,10 @@ pub const CRATES: &[Entry] = &[
         "connect-s3",
         "base config connect-api connect-converters connect-transforms schema store store-requests time",
     ),
+    with_io(
+        "connect-iceberg",
+        "base config connect-api connect-converters http schema store store-requests time transport",
+    ),
     with_io("connect-runtime", "base java connect-api client-core"),
     with_io(
         "connect-worker",
@@ -186,8 +190,9 @@ pub const CRATES: &[Entry] = &[
     with_io(
         "connect",
         "audit system access client-core config strimzi connect-api connect-basic connect-converters \
-         connect-datagen connect-debezium-mysql connect-debezium-postgres connect-jdbc connect-mirror \
-         connect-runtime connect-s3 connect-transforms connect-worker http process security transport",
+         connect-datagen connect-debezium-mysql connect-debezium-postgres connect-iceberg connect-jdbc \
+         connect-mirror connect-runtime connect-s3 connect-transforms connect-worker http process security \
+         transport",
     ),
     // Kafka Streams, a library for other programs (ADR 0020).
     pure("streams-task", "base"),

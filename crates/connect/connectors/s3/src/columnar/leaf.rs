@@ -1,5 +1,6 @@
 //! The type of one column.
 
+use klamm_connect_api::data::{self, Meaning};
 use klamm_connect_api::{Failure, Logical, Schema, Type};
 use parquet::basic::{LogicalType, TimeUnit, Type as Physical};
 use parquet::schema::types::PrimitiveTypeBuilder;
@@ -43,8 +44,8 @@ pub enum Leaf {
 impl Leaf {
     /// Returns `None` for a type that has parts.
     pub fn of(schema: &Schema, is_logical: bool) -> Result<Option<Leaf>, Failure> {
-        if is_logical && let Some(leaf) = of_debezium(schema).or_else(|| of_avro(schema)) {
-            return Ok(Some(leaf));
+        if is_logical && let Some(meaning) = Meaning::of(schema) {
+            return Ok(Some(of_meaning(meaning)));
         }
         Ok(Some(match (schema.logical(), &schema.kind) {
             (Some(Logical::Decimal), _) => decimal(schema, is_logical)?,
@@ -86,9 +87,9 @@ impl Leaf {
             Leaf::Text | Leaf::DecimalText => LogicalType::String,
             Leaf::Json => LogicalType::Json,
             Leaf::Date => LogicalType::Date,
-            Leaf::Time { unit, is_utc } => LogicalType::time(is_utc, unit),
-            Leaf::Timestamp { unit, is_utc } => LogicalType::timestamp(is_utc, unit),
-            Leaf::Decimal { precision, scale } => LogicalType::decimal(scale, precision),
+            Leaf::Time { unit, is_utc } => LogicalType::Time { is_adjusted_to_u_t_c: is_utc, unit },
+            Leaf::Timestamp { unit, is_utc } => LogicalType::Timestamp { is_adjusted_to_u_t_c: is_utc, unit },
+            Leaf::Decimal { precision, scale } => LogicalType::Decimal { scale, precision },
             _ => return None,
         })
     }
@@ -100,40 +101,20 @@ pub fn decimal_bytes(precision: i32) -> usize {
     (bits / 8.0).ceil() as usize
 }
 
-/// The times to which the converter's `klamm.time.names` gives a name.
-fn of_avro(schema: &Schema) -> Option<Leaf> {
-    let name = schema.name.as_deref()?.strip_prefix("avro.").filter(|_| schema.kind == Type::Int64)?;
-    let (kind, unit) = name.rsplit_once('-')?;
-    let unit = match unit {
-        "millis" => TimeUnit::MILLIS,
-        "micros" => TimeUnit::MICROS,
-        "nanos" => TimeUnit::NANOS,
-        _ => return None,
+fn of_meaning(meaning: Meaning) -> Leaf {
+    let convert = |unit| match unit {
+        data::TimeUnit::Millis => TimeUnit::MILLIS,
+        data::TimeUnit::Micros => TimeUnit::MICROS,
+        data::TimeUnit::Nanos => TimeUnit::NANOS,
     };
-    match kind {
-        "timestamp" | "local-timestamp" => Some(Leaf::Timestamp { unit, is_utc: kind == "timestamp" }),
-        "time" if unit == TimeUnit::MICROS => Some(Leaf::Time { unit, is_utc: false }),
-        _ => None,
+    match meaning {
+        Meaning::Date => Leaf::Date,
+        Meaning::Time(unit) => Leaf::Time { unit: convert(unit), is_utc: false },
+        Meaning::Timestamp { unit, is_utc } => Leaf::Timestamp { unit: convert(unit), is_utc },
+        Meaning::ZonedTimestamp => Leaf::Timestamp { unit: TimeUnit::MICROS, is_utc: true },
+        Meaning::Json => Leaf::Json,
+        Meaning::VariableScaleDecimal => Leaf::DecimalText,
     }
-}
-
-fn of_debezium(schema: &Schema) -> Option<Leaf> {
-    let name = schema.name.as_deref()?.strip_prefix("io.debezium.")?;
-    let time = |unit| Leaf::Time { unit, is_utc: false };
-    let timestamp = |unit| Leaf::Timestamp { unit, is_utc: false };
-    Some(match (name, &schema.kind) {
-        ("time.Date", Type::Int32) => Leaf::Date,
-        ("time.Time", Type::Int32) => time(TimeUnit::MILLIS),
-        ("time.MicroTime", Type::Int64) => time(TimeUnit::MICROS),
-        ("time.NanoTime", Type::Int64) => time(TimeUnit::NANOS),
-        ("time.Timestamp", Type::Int64) => timestamp(TimeUnit::MILLIS),
-        ("time.MicroTimestamp", Type::Int64) => timestamp(TimeUnit::MICROS),
-        ("time.NanoTimestamp", Type::Int64) => timestamp(TimeUnit::NANOS),
-        ("time.ZonedTimestamp", Type::String) => Leaf::Timestamp { unit: TimeUnit::MICROS, is_utc: true },
-        ("data.Json", Type::String) => Leaf::Json,
-        ("data.VariableScaleDecimal", Type::Struct(_)) => Leaf::DecimalText,
-        _ => return None,
-    })
 }
 
 fn decimal(schema: &Schema, is_logical: bool) -> Result<Leaf, Failure> {

@@ -1,6 +1,7 @@
 //! One value of a column in a row. Values that the column's type does not allow are refused, because readers
 //! would change them, or fail on the whole file.
 
+use klamm_connect_api::data::Meaning;
 use klamm_connect_api::{Decimal, Failure, Value};
 use klamm_connect_transforms::times::parse_iso;
 use klamm_schema::avro_binary::{put_bytes, put_count, put_long};
@@ -12,8 +13,6 @@ use super::leaf::{Leaf, decimal_bytes};
 
 /// Parquet does not define infinite timestamps. DuckDB uses this number and its negation in every unit.
 const INFINITY: i64 = i64::MAX;
-/// Debezium's numbers for infinite timestamps are at least this far from zero, in every unit.
-const DEBEZIUM_INFINITY: u64 = 9_223_372_036_825_200_000;
 /// Debezium's default text for a large value that an update has not changed.
 const UNAVAILABLE: &str = "__debezium_unavailable_value";
 const STORE_UNCHANGED: &str = "klamm.parquet.types=compatible stores such values as they are. It changes the \
@@ -73,7 +72,7 @@ fn time_of_day(value: &Value, unit: TimeUnit) -> Result<i64, Failure> {
 
 fn timestamp(value: &Value) -> Result<i64, Failure> {
     match value {
-        Value::Int64(time) if time.unsigned_abs() >= DEBEZIUM_INFINITY => Ok(time.signum() * INFINITY),
+        Value::Int64(time) if Meaning::is_infinite(*time) => Ok(time.signum() * INFINITY),
         Value::Int64(time) | Value::Timestamp(time) => Ok(*time),
         Value::String(text) => zoned_micros(text).ok_or_else(|| {
             Failure::bad_record(
@@ -133,11 +132,8 @@ fn put_decimal(out: &mut Vec<u8>, number: &Decimal, precision: i32, scale: i32) 
 
 /// The text of Connect's `Decimal`, or of Debezium's `VariableScaleDecimal`.
 fn decimal_text(value: &Value) -> Option<String> {
-    match (value, value.get("value"), value.get("scale")) {
-        (Value::Decimal(number), ..) => Some(number.to_string()),
-        (_, Some(Value::Bytes(unscaled)), Some(Value::Int32(scale))) => {
-            Some(Decimal::from_bytes(unscaled, *scale)?.to_string())
-        }
-        _ => None,
+    match value {
+        Value::Decimal(number) => Some(number.to_string()),
+        _ => Some(Meaning::decimal(value)?.to_string()),
     }
 }

@@ -41,7 +41,7 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "connect-postgres",
         meaning: "the PostgreSQL sink and change capture with a real server",
-        group: Group::Connect,
+        group: Group::Tables,
         needs: &[Need::Python, Need::Klamm],
         seconds: 65,
         run: Run::Suite { folder: "connect/postgres", arguments: &[], variables: &[] },
@@ -65,7 +65,7 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "connect-copy",
         meaning: "the copy of a database equals its source after generated changes, DDL and faults",
-        group: Group::Connect,
+        group: Group::Tables,
         needs: &[Need::Python, Need::Klamm],
         seconds: 60,
         run: Run::Suite { folder: "connect/copy", arguments: &["--quick"], variables: &[] },
@@ -97,10 +97,18 @@ pub const STEPS: &[Step] = &[
     Step {
         name: "connect-s3",
         meaning: "the S3 sink with MinIO; DuckDB and pyarrow read its Parquet files",
-        group: Group::Connect,
+        group: Group::Tables,
         needs: &[Need::Python, Need::Klamm],
         seconds: 70,
         run: Run::Suite { folder: "connect/s3", arguments: &[], variables: &[] },
+    },
+    Step {
+        name: "connect-iceberg",
+        meaning: "the Iceberg sink's tests, its recipe, and its tables in two catalogs and three readers",
+        group: Group::Tables,
+        needs: &[Need::Java, Need::Maven, Need::Python, Need::Iproute, Need::Klamm],
+        seconds: 1080,
+        run: Run::Suite { folder: "connect/iceberg", arguments: &[], variables: &[] },
     },
     Step {
         name: "connect-mirror",

@@ -1,8 +1,9 @@
 //! The transactions that change the columns of a table. After a failure, the caller rolls back.
 
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::{Context, Failure};
 
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::evolution::{Changes, Evolution};
 use super::history::History;
 use super::options::Options;

@@ -5,12 +5,13 @@ use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Failure, FailureKind, Origin, SinkRecord};
 use tokio::time::Instant;
 
 use super::doubts::Doubts;
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::options::Options;
 use super::routing::source_of_topic;
 use super::table::Table;

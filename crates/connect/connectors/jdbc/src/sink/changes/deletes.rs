@@ -1,10 +1,11 @@
 //! The steps of the applier for events that remove rows.
 
 use klamm_connect_api::SchemaAndValue;
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::refill::RefillMark;
 
 use super::applier::{Applier, Stop};
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::history::key_names;
 use super::moves;
 use crate::sink::fields::select;

@@ -1,12 +1,11 @@
 //! The parts of a change event, with or without a schema.
 
-use std::mem::take;
 use std::sync::LazyLock;
 
+use klamm_connect_api::change::{self, Operation};
 use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Field, Schema, SchemaAndValue, SinkRecord, Struct, Type, Value};
 
-use super::notices::is_notice;
 use super::options::KeyReplacement;
 use super::position::Position;
 use crate::database::Dialect;
@@ -19,19 +18,6 @@ static COORDINATES: LazyLock<Schema> = LazyLock::new(|| {
         fields.map(|(name, kind)| Field::new(name, Schema::required(kind))).collect(),
     ))
 });
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Operation {
-    /// A row of a snapshot.
-    Read,
-    /// An insert, an update, or a record that is only a row.
-    Write,
-    Delete,
-    Tombstone,
-    Truncate,
-    /// A heartbeat or another record that belongs to no table.
-    Notice,
-}
 
 pub struct Event {
     pub operation: Operation,
@@ -46,15 +32,7 @@ pub struct Event {
 
 impl Event {
     pub fn new(mut sink: SinkRecord) -> Event {
-        let value = &mut sink.record.value.value;
-        let Some(operation) = operation_of_envelope(value) else {
-            let operation = operation_of_other(value, &sink.origin.partition.topic);
-            return Event { operation, source: Value::Null, position: None, mark: None, sink };
-        };
-        let source = take_field(value, "source");
-        let row = take_field(value, if operation == Operation::Delete { "before" } else { "after" });
-        // A struct has its schema in itself.
-        sink.record.value = SchemaAndValue::schemaless(row);
+        let (operation, source) = change::open(&mut sink);
         Event { operation, position: Position::of(&source), source, mark: None, sink }
     }
 
@@ -97,43 +75,5 @@ impl Event {
             }
         };
         record.key = SchemaAndValue::schemaless(key);
-    }
-}
-
-/// An envelope is known by its fields, because converters and transforms can lose the name of its schema.
-fn operation_of_envelope(value: &Value) -> Option<Operation> {
-    let code = value.get("op")?.as_str()?;
-    if !matches!(value.get("source")?, Value::Struct(_) | Value::Map(_)) {
-        return None;
-    }
-    match code {
-        "m" => value.get("message").map(|_| Operation::Notice),
-        "r" => value.get("after").map(|_| Operation::Read),
-        "c" | "u" => value.get("after").map(|_| Operation::Write),
-        "d" => value.get("before").map(|_| Operation::Delete),
-        "t" => value.get("after").map(|_| Operation::Truncate),
-        _ => None,
-    }
-}
-
-fn operation_of_other(value: &Value, topic: &str) -> Operation {
-    match value {
-        Value::Null => Operation::Tombstone,
-        _ if is_notice(value, topic) => Operation::Notice,
-        _ => Operation::Write,
-    }
-}
-
-fn take_field(value: &mut Value, name: &str) -> Value {
-    match value {
-        Value::Struct(fields) => match fields.schema().index_of(name) {
-            Some(index) => take(&mut fields.values_mut()[index]),
-            None => Value::Null,
-        },
-        Value::Map(entries) => {
-            let entry = entries.iter_mut().find(|(key, _)| key.as_str() == Some(name));
-            entry.map(|(_, value)| take(value)).unwrap_or_default()
-        }
-        _ => Value::Null,
     }
 }

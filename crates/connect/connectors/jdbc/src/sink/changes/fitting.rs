@@ -2,10 +2,11 @@
 
 use std::rc::Rc;
 
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::{Failure, Value};
 
 use super::applier::{Applier, Stop};
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::natural::{Guard, text_type};
 use super::reading::{Reading, is_written};
 use super::table::{Known, Table};

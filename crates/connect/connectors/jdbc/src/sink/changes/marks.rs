@@ -1,10 +1,11 @@
 //! The steps of the applier for the events of a refill.
 
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Failure, FailureKind, SinkRecord};
 
 use super::applier::{Applier, Stop};
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::state::{PARTITION, Refill};
 use crate::sink::config::{Action, KeyMode};
 use crate::sink::fields::select;

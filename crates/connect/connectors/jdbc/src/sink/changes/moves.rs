@@ -4,6 +4,7 @@
 //! saved in the state before it is deleted. It is saved only once: when the events are repeated, another row may
 //! have the old key.
 
+use klamm_connect_api::change::{NEW_KEY, OLD_KEY};
 use klamm_connect_api::{Failure, Field, SchemaBuilder, Struct, Type, Value};
 use serde_json::Value as Json;
 
@@ -19,9 +20,6 @@ use crate::sink::shape::unchanged_positions;
 use crate::sink::values::meaning::POSTGRES_TEXT;
 use crate::sink::writer::Writer;
 use crate::sink::{mysql, postgres};
-
-const NEW_KEY: &str = "__debezium.newkey";
-const OLD_KEY: &str = "__debezium.oldkey";
 
 /// Whether an insert may need the row of this delete. `following` are the further events of the batch.
 pub fn must_save(delete: &Event, following: &[Event], config: &Config) -> bool {

@@ -2,24 +2,6 @@
 
 use klamm_connect_api::{Context, Value};
 
-/// How the names of the schemas of Debezium's other records end.
-const NOTICES: [&str; 4] = [".Heartbeat", ".TransactionMetadataValue", ".SchemaChangeValue", ".MessageValue"];
-
-pub fn is_notice(value: &Value, topic: &str) -> bool {
-    if let Value::Struct(fields) = value
-        && let Some(name) = &fields.schema().name
-        && name.starts_with("io.debezium.")
-    {
-        return NOTICES.iter().any(|end| name.ends_with(*end));
-    }
-    let has_all = |names: &[&str]| names.iter().all(|name| value.get(name).is_some());
-    let has_source_block = || matches!(value.get("source"), Some(Value::Map(_) | Value::Struct(_)));
-    let is_schema_change = has_all(&["ddl", "databaseName"]) && has_source_block();
-    let is_transaction =
-        topic.ends_with(".transaction") && has_all(&["status", "event_count", "data_collections"]);
-    is_schema_change || is_transaction || topic.starts_with("__debezium-heartbeat.")
-}
-
 /// Warns about each table that a schema change has dropped or renamed. The sink cannot follow that, because the
 /// record has no order with the table's events in their own topic.
 pub fn report(notice: &Value, context: &Context) {

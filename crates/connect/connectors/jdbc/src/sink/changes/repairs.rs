@@ -1,11 +1,12 @@
 //! The steps of the applier that begin and end [doubts](super::doubts).
 
+use klamm_connect_api::change::Operation;
 use klamm_connect_api::refill::RefillMark;
 use klamm_connect_api::{Failure, FailureKind, SinkOffsets, TopicPartition, Value};
 
 use super::applier::{Applier, Stop};
 use super::doubts::Doubt;
-use super::event::{Event, Operation};
+use super::event::Event;
 use super::options::Sharing;
 use super::state::{HISTORY, PARTITION};
 use crate::sink::catalog::load_columns;
