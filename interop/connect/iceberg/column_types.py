@@ -142,7 +142,7 @@ def protobuf(stage: Stage) -> None:
                 "text": pick((*TEXTS, None), n), "blob": bytes([n, 255])[:n % 3], "colour": pick(("RED", "BLUE"), n),
                 "moment": EPOCH + datetime.timedelta(milliseconds=(n - 10) * 10**10 + 1), "parts": [part] * (n % 3),
                 "numbered": {-n: part} if n % 2 else {}, "main": part if n % 4 else None, **more})
-            as_json = row | {"blob": base64.b64encode(row["blob"]).decode(), "moment": row["moment"].isoformat()}
+            as_json = row | {"blob": base64.urlsafe_b64encode(row["blob"]).decode(), "moment": row["moment"].isoformat()}
             topic.send([serialize(ParseDict(as_json, kind()), value_of(topic.name))])
 
     send("", {})

@@ -120,21 +120,21 @@ def apply_and_rewrite(sink: Sink, commit: Request) -> None:
 
 
 def outage(stage: Stage) -> None:
-    """A catalog that is down causes a warning and lag, but no dead letters."""
+    """A catalog that is down appears in the status, and causes no dead letters."""
     events, letters = Events(stage, stage.topic("events")), stage.topic("letters")
     sink = stage.sink("events", events.topic, {"errors.tolerance": "all", "errors.deadletterqueue.topic.name": letters.name})
     events.send()
     sink.settle()
+    check_metrics(sink, len(events.rows))
     stage.proxy.guard = lambda _: failure(503)
     events.send(20, note="a new column")
-    sink.wait("the status has a warning", sink.warnings)
+    sink.wait("the status names the catalog", lambda: "catalog" in str(sink.troubles()))
     assert sink.lag() == 20
     stage.proxy.guard = lambda _: None
     sink.settle()
-    sink.wait("the warning has ended", lambda: not sink.warnings())
+    sink.wait("the status is clean", lambda: not sink.troubles())
     sink.table.check(events.rows)
     assert not letters.read()
-    check_metrics(sink, len(events.rows))
 
 
 def check_metrics(sink: Sink, rows: int) -> None:
@@ -144,10 +144,10 @@ def check_metrics(sink: Sink, rows: int) -> None:
     def has(word: str, holds: Callable[[float], bool]) -> bool:
         return any(word in name and holds(float(value)) for name, value in series)
 
-    assert has("rows", lambda value: value == rows), series
+    assert has("records_total", lambda value: value == rows), series
     assert has("commits", lambda value: value == sink.stage.proxy.commits["events"]), series
-    assert has("files", lambda value: value == len(sink.table.files("DATA"))), series
-    assert has("commit", lambda value: value > 1e9), series
+    assert has("data_files", lambda value: value == len(sink.table.files("DATA"))), series
+    assert has("commit_timestamp", lambda value: value > 1e9), series
 
 
 def transactions(stage: Stage) -> None:

@@ -25,9 +25,11 @@ build_judge() {
 need_worker_with_sink() {
   [[ -z ${KLAMM_CONNECT_BIN:-} ]] || return 0
   local test=(cargo test --quiet --workspace --features klamm-connect/iceberg)
-  (cd "$repo" && "${test[@]}" --test connect --test iceberg --no-run && "${test[@]}" --test iceberg)
-  KLAMM_CONNECT_BIN=$(cd "$repo" && realpath -e "${CARGO_TARGET_DIR:-target}/debug/klamm-connect")
-  export KLAMM_CONNECT_BIN
+  (cd "$repo" && "${test[@]}" --test connect --test iceberg --no-run)
+  # A copy, because other suites replace the program with one that lacks the sink.
+  export KLAMM_CONNECT_BIN=$ICEBERG_WORK/klamm-connect
+  (cd "$repo" && cp --remove-destination "${CARGO_TARGET_DIR:-target}/debug/klamm-connect" "$KLAMM_CONNECT_BIN")
+  (cd "$repo" && "${test[@]}" --test iceberg)
 }
 
 need_venv iceberg-python "$here/requirements.txt"
@@ -40,7 +42,7 @@ need_postgres
 alone build_judge
 need_klamm
 need_worker_with_sink
-export POSTGRES_BIN=$postgres_bin
 # The converters come first, because lib has a module `messages` too.
-export PYTHONPATH=$interop/connect/converters:$PYTHONPATH:$interop/storage/tiered:$interop/connect/worker
-"$INTEROP_WORK/iceberg-python/bin/python" "$here/scenarios.py" "$@"
+modules=$interop/connect/converters:$PYTHONPATH:$interop/storage/tiered:$interop/connect/worker
+POSTGRES_BIN=$postgres_bin PYTHONPATH=$modules "$INTEROP_WORK/iceberg-python/bin/python" "$here/scenarios.py" "$@"
+[[ $# != 0 ]] || "$interop/applications/manual/run.sh" "$repo/docs/connect/recipes/iceberg-table.md"

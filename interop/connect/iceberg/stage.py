@@ -2,6 +2,7 @@
 import contextlib
 import dataclasses
 import functools
+import itertools
 import json
 import pathlib
 import queue
@@ -149,21 +150,25 @@ class Sink:
     def status(self) -> Any:
         return self.stage.worker.call("GET", f"/connectors/{self.name}/status?warnings=true")[1]
 
-    def warnings(self) -> list[str]:
-        return [str(warning) for task in self.status().get("tasks", []) for warning in task.get("warnings", [])]
+    def troubles(self) -> list[str]:
+        """The warnings of the tasks, and the causes of their restarts."""
+        tasks = self.status().get("tasks", [])
+        return [str(text) for task in tasks for text in (*task.get("warnings", []), task.get("trace")) if text]
 
     def failure(self) -> str:
         return "\n".join(task["trace"] for task in self.stage.worker.tasks(self.name) if task["state"] == "FAILED")
 
     def wait[T](self, what: str, holds: Callable[[], T | None], seconds: float = PATIENCE) -> T:
-        """Fails at once if a task does."""
+        """Fails soon if a task does. The status is read rarely, because that keeps an unoptimised worker busy."""
+        attempts = itertools.count(1)
+
         def checked() -> T | None:
-            if not (found := holds()):
+            if not (found := holds()) and next(attempts) % 50 == 0:
                 assert not (trace := self.failure()), f"{self.name} has failed: {trace}"
             return found
 
         try:
-            return wait_for(f"{what} ({self.name})", checked, seconds)
+            return wait_for(f"{what} ({self.name})", checked, seconds, pause=0.02)
         except AssertionError as error:
             error.add_note(f"The status is {self.status()}.")
             raise

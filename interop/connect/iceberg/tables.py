@@ -82,6 +82,16 @@ def frozen(value: Any, kind: IcebergType | None) -> object:
     return value
 
 
+def as_in_pyiceberg(value: Any, kind: IcebergType | None) -> Any:
+    """PyIceberg reads a null list of structs as an empty list, whichever program has written it."""
+    match kind, value:
+        case ListType(element_type=StructType()), None:
+            return []
+        case StructType(), dict():
+            return value | {field.name: as_in_pyiceberg(value.get(field.name), field.field_type) for field in kind.fields}
+    return value
+
+
 def spelt(kind: IcebergType) -> str:
     """A type without the ids of its fields, whose order is left out too."""
     match kind:
@@ -166,7 +176,8 @@ class Table:
 
     def rows(self, reader: str, where: Filter | None = None, snapshot: int | None = None) -> list[Row]:
         if reader == "java":
-            return list(self.java("rows", filter=where and where.for_java(), snapshot=snapshot))
+            # Java adds the position to the rows of a file with deletes.
+            return [row | {"_pos": None} for row in self.java("rows", filter=where and where.for_java(), snapshot=snapshot)]
         if reader == "pyiceberg":
             scan = self.load().scan(where.for_pyiceberg() if where else expressions.AlwaysTrue(), snapshot_id=snapshot)
             return list(scan.to_arrow().to_pylist(maps_as_pydicts="strict"))
@@ -180,17 +191,18 @@ class Table:
         """Each reader must find exactly these rows, in any order. `ignored` are columns that are not compared."""
         kind = self.load().schema().as_struct()
 
-        def counted(rows: Iterable[Row]) -> collections.Counter[object]:
+        def counted(reader: str, rows: list[Row]) -> collections.Counter[object]:
+            rows = [as_in_pyiceberg(row, kind) for row in rows] if reader == "pyiceberg" else rows
             return collections.Counter(frozen(row | dict.fromkeys(ignored), kind) for row in rows)
 
-        wanted = counted(row for row in expected if not where or where.selects(row))
-        faults = [difference(reader, found, wanted) for reader in readers
-                  if (found := counted(self.rows(reader, where, snapshot))) != wanted]
+        selected = [row for row in expected if not where or where.selects(row)]
+        results = [(it, counted(it, self.rows(it, where, snapshot)), counted(it, selected)) for it in readers]
+        faults = [difference(reader, found, wanted) for reader, found, wanted in results if found != wanted]
         assert not faults, "\n".join([f"{self.name} is wrong (filter: {where}, snapshot: {snapshot})", *faults])
 
 
 def difference(reader: str, found: collections.Counter[object], wanted: collections.Counter[object]) -> str:
     lines = [f"{reader} has {found.total()} rows, and {wanted.total()} are expected"]
     for name, rows in (("missing", wanted - found), ("surplus", found - wanted)):
-        lines += [f"  one of {rows.total()} {name}: {row[:1200]}" for row in sorted(map(repr, rows))[:2]]
+        lines += [f"  one of {rows.total()} {name}: {row[:700]}" for row in sorted(map(repr, rows))[:2]]
     return "\n".join(lines)

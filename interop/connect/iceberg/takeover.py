@@ -63,7 +63,7 @@ def takeover(stage: Stage) -> None:
         send()
         stage.add_worker(jars).start()
         complete(sink)
-    assert not sink.warnings(), sink.warnings()
+    assert not sink.troubles(), sink.troubles()
     own = stage.sink("own", topic, settings)
     complete(own)
     theirs, ours = sink.table.load(), own.table.load()

@@ -15,8 +15,6 @@ SHORT_LIVED = {"iceberg.control.commit.interval-ms": "10",
                **table_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": SNAPSHOTS_KEPT})}
 # None of these depends on the number of commits. The catalog keeps 100 earlier files of metadata.
 LIMITS = {"data files": 50, "delete files": 100, "manifests": 150, "snapshots": 120, "objects": 900, "unused objects": 20}
-# The format version of each table with upserts.
-VERSIONS = {"positions": 2, "vectors": 3}
 
 
 @dataclasses.dataclass
@@ -32,6 +30,12 @@ class Kept:
         history, rows = self.accounts.history[:changes], dict[int, Row]()
         apply(rows, history)
         return list(rows.values()) if self.has_upserts else [row for _, row in history if row]
+
+    def commits(self) -> int:
+        return self.sink.stage.proxy.commits[self.sink.table.name.partition(".")[2]]
+
+    def wait_for_commit(self, number: int) -> None:
+        self.sink.wait(f"the table has {number} commits", lambda: self.commits() >= number)
 
     def measure(self) -> None:
         for name, count in sizes(self.sink.table).items():
@@ -73,23 +77,23 @@ def query_ms(table: Table) -> float:
 
 def commit_until(tables: list[Kept], commits: int) -> None:
     """Sends a few changes whenever all tables have committed the previous ones."""
-    accounts, done = tables[0].accounts, tables[0].sink.stage.proxy.commits
-    names = [kept.sink.table.name.partition(".")[2] for kept in tables]
-    while min(done[name] for name in names) < commits:
-        before = done.copy()
+    accounts = tables[0].accounts
+    while min(counts := [kept.commits() for kept in tables]) < commits:
         accounts.change(3)
         accounts.send([accounts.stage.chance.randrange(accounts.keys)])
-        tables[0].sink.wait("all tables have a new commit", lambda old=before: all(done[it] > old[it] for it in names))  # type: ignore[misc]
+        for kept, count in zip(tables, counts, strict=True):
+            kept.wait_for_commit(count + 1)
     for kept in tables:
         kept.sink.settle()
 
 
-def run_upkeep(stage: Stage, commits: int, limits: dict[str, int]) -> None:
+def run_upkeep(stage: Stage, commits: int, limits: dict[str, int], versions: dict[str, int]) -> None:
+    """`versions` are the tables with upserts, and their format versions."""
     accounts = Accounts(stage, stage.topic("changes"))
     accounts.send(range(accounts.keys))
     tables = [Kept(stage.sink("appends", accounts.topic, SHORT_LIVED), accounts, has_upserts=False),
               *(Kept(stage.sink(name, accounts.topic, SHORT_LIVED, in_version(version)), accounts, has_upserts=True)
-                for name, version in VERSIONS.items())]
+                for name, version in versions.items())]
     commit_until(tables, 5)
     tagged = [(kept.sink.table.java("tag", name="early"), kept.state()) for kept in tables]
     checkpoints = [*range(500, commits, 500), commits]
@@ -107,7 +111,7 @@ def run_upkeep(stage: Stage, commits: int, limits: dict[str, int]) -> None:
         kept.sink.table.check(kept.state())
         kept.sink.table.check(rows, snapshot=snapshot)
         kept.check_snapshots()
-    for name, version in VERSIONS.items():
+    for name, version in versions.items():
         check_deletes(stage.table(name), version)
     excess = [(kept.sink.table.name, name, kept.peaks[name]) for kept in tables for name in limits if kept.peaks[name] > limits[name]]
     assert not excess, f"above the limits {limits}: {excess}"
@@ -115,7 +119,7 @@ def run_upkeep(stage: Stage, commits: int, limits: dict[str, int]) -> None:
 
 def upkeep(stage: Stage, commits: int = 300) -> None:
     """Appends, position deletes and deletion vectors, with a tag near the beginning."""
-    run_upkeep(stage, commits, LIMITS)
+    run_upkeep(stage, commits, LIMITS, {"positions": 2, "vectors": 3})
 
 
 def foreign_table(stage: Stage) -> None:
@@ -149,4 +153,5 @@ def second_catalog(seaweedfs: Catalog, shared: Stage) -> None:
     apply_late(sink, sink.catch(writes_records, lambda: events.send(1)))
     sink.settle()
     sink.table.check(events.rows)
-    run_upkeep(stage, 40, LIMITS | {"data files": 25, "snapshots": 40})
+    # SeaweedFS refuses the files of deletion vectors.
+    run_upkeep(stage, 40, LIMITS | {"data files": 25, "snapshots": 40}, {"positions": 2})
