@@ -34,8 +34,8 @@ def pour(topic: Topic, records: Iterable[tuple[bytes | None, bytes]]) -> None:
     topic.ends = topic.high_watermarks()
 
 
-def totals(sink: Sink, expressions: str) -> tuple[int, ...] | None:
-    return sink.stage.lake.duckdb.execute(f"SELECT {expressions} FROM lake.{sink.table.name}").fetchone()
+def totals(sink: Sink, expressions: str) -> tuple[int, ...]:
+    return tuple(sink.stage.lake.query(f"SELECT {expressions} FROM lake.{sink.table.name}")[0].values())
 
 
 def orders(stage: Stage, count: int) -> list[tuple[None, bytes]]:

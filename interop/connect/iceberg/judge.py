@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import subprocess
+import threading
 import uuid
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -27,15 +28,16 @@ def untagged(fields: dict[str, Any]) -> object:
 
 class Judge(LoggedChild):
     def __init__(self, home: pathlib.Path) -> None:
-        self.log_file = home / "judge.log"
+        self.log_file, self.lock = home / "judge.log", threading.Lock()
         line = ["java", "-Xmx1G", *FRUGAL, "--enable-native-access=ALL-UNNAMED",
                 "-cp", f"{WORK}/classes:{PLUG_INS}/iceberg/*", "Judge"]
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
 
     def ask(self, action: str, settings: Mapping[str, str], **arguments: object) -> Any:
-        print(json.dumps({"action": action, "settings": settings, **arguments}), file=self.process.stdin, flush=True)
-        line = self.process.stdout.readline()
+        with self.lock:
+            print(json.dumps({"action": action, "settings": settings, **arguments}), file=self.process.stdin, flush=True)
+            line = self.process.stdout.readline()
         assert line, f"the JVM has ended:\n{self.log()[-3000:]}"
         response = json.loads(line, object_hook=untagged)
         assert "error" not in response, f"Java has failed in {action} with {arguments}:\n{response['error'][:3000]}"

@@ -31,16 +31,17 @@ BROKER = ("group.min.session.timeout.ms=1000", "group.initial.rebalance.delay.ms
 
 
 def scenarios(options: argparse.Namespace, second: Callable[[], Future[Catalog]]) -> dict[str, Scenario]:
-    plain = (column_types.avro, column_types.protobuf, column_types.json_schema, column_types.plain_json,
-             column_types.bad_records, partitions.partitioning, exactly_once.kills, exactly_once.pauses,
+    """The long ones come first, so that none of them runs alone at the end."""
+    plain = (takeover.takeover, captured.postgres, partitions.partitioning, exactly_once.kills, exactly_once.pauses,
              exactly_once.lost_responses, exactly_once.outage, exactly_once.transactions, exactly_once.routing,
-             exactly_once.recreated_topic, exactly_once.branch, logins.logins, upserts.keys, upserts.small_buffer,
-             captured.postgres, upkeep.foreign_table, takeover.takeover)
-    return {**{scenario.__name__: scenario for scenario in plain},
+             exactly_once.recreated_topic, exactly_once.branch, upserts.keys, upserts.small_buffer, upkeep.foreign_table,
+             column_types.avro, column_types.protobuf, column_types.json_schema, column_types.plain_json,
+             column_types.bad_records, logins.logins)
+    return {"upkeep": functools.partial(upkeep.upkeep, options.full),
             **{f"{scenario.__name__}_v{version}": functools.partial(scenario, version)
                for scenario in (upserts.upserts, upserts.compaction) for version in (2, 3)},
             "second_catalog": lambda stage: upkeep.second_catalog(second().result(), stage),
-            "upkeep": functools.partial(upkeep.upkeep, commits=5000 if options.full else 300)}
+            **{scenario.__name__: scenario for scenario in plain}}
 
 
 def measurements(options: argparse.Namespace) -> dict[str, Scenario]:
@@ -60,9 +61,10 @@ def as_part(name: str, scenario: Scenario, broker: Broker, lake: Lake) -> Part:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
     parser.add_argument("parts", nargs="*", metavar="SCENARIO", help="by default all; README.md describes them")
-    parser.add_argument("--full", action="store_true", help="make 5,000 commits in upkeep instead of 300")
+    parser.add_argument("--full", action="store_true", help="make 5,000 commits to each table of upkeep")
     parser.add_argument("--bench", action="store_true", help="measure processor time and memory instead")
     parser.add_argument("--scale", type=float, default=1.0, help="a factor for the records of --bench (default: 1)")
+    parser.add_argument("--jobs", type=int, default=2, help="the number of scenarios that run at once (default: 2)")
     parser.add_argument("--seed", type=int, default=1, help="decides the records (default: 1)")
     parser.add_argument("--keep", type=pathlib.Path, help="a folder for the logs of failed scenarios")
     return parser.parse_args()
@@ -79,14 +81,22 @@ def main() -> None:
         # SeaweedFS needs half a minute to start, which passes during other scenarios.
         if "second_catalog" in (options.parts or known):
             second()
-        # Callbacks, because the suite ends with SystemExit, which `with` would take for a reason to print the logs.
-        judge, node = Judge(home), Dev([registry, *BROKER])
-        stack.callback(judge.kill)
-        stack.callback(node.__exit__, None)
-        broker = Broker(node.start().bootstrap, registry.partition("=")[2])
+        judge = stack.enter_context(Judge(home))
+        broker = Broker(stack.enter_context(Dev([registry, *BROKER])).bootstrap, registry.partition("=")[2])
         lake = Lake(stack.enter_context(servlet(home, judge)), judge)
         parts = {name: as_part(name, scenario, broker, lake) for name, scenario in known.items()}
-        run_parts("iceberg", parts, list(parts), options)
+        with ThreadPoolExecutor(1 if options.bench else options.jobs) as pool:
+            failed = [name for name in pool.map(functools.partial(failure_of, parts, options), options.parts or parts) if name]
+    sys.exit(f"failed: {', '.join(failed)}" if failed else 0)
+
+
+def failure_of(parts: dict[str, Part], options: argparse.Namespace, name: str) -> str | None:
+    """Runs one scenario, and returns its name if it fails."""
+    try:
+        run_parts("iceberg", parts, [name], argparse.Namespace(**vars(options) | {"parts": []}))
+    except SystemExit as end:
+        return name if end.code else None
+    return None
 
 
 def in_background[T](stack: contextlib.ExitStack, server: contextlib.AbstractContextManager[T]) -> Future[T]:

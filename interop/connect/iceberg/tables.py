@@ -125,13 +125,17 @@ class Lake:
             package = importlib.resources.files(f"duckdb_extension_{name}")
             connection.execute(f"LOAD '{package}/extensions/v{duckdb.__version__}/{name}.duckdb_extension'")
         connection.execute(f"""
-            SET TimeZone = 'UTC';
-            SET enable_progress_bar = false;
+            SET GLOBAL TimeZone = 'UTC';
             CREATE SECRET (TYPE s3, KEY_ID '{KEY_ID}', SECRET '{SECRET}', REGION '{REGION}', URL_STYLE 'path',
                            ENDPOINT '127.0.0.1:{self.catalog.store_port}', USE_SSL false);
             ATTACH '{self.catalog.warehouse}' AS lake (TYPE iceberg, ENDPOINT '{self.catalog.settings()["uri"]}',
                                                       AUTHORIZATION_TYPE 'none', ACCESS_DELEGATION_MODE 'none')""")
         return connection
+
+    def query(self, text: str, values: Iterable[object] = ()) -> list[Row]:
+        with self.duckdb.cursor() as cursor:
+            cursor.execute("SET enable_progress_bar = false").execute(text, list(values))
+            return [dict(zip((column[0] for column in cursor.description), row, strict=True)) for row in cursor.fetchall()]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -183,8 +187,7 @@ class Table:
             return list(scan.to_arrow().to_pylist(maps_as_pydicts="strict"))
         condition, values = where.for_duckdb() if where else ("true", [])
         version = f"AT (VERSION => {snapshot})" if snapshot else ""
-        cursor = self.lake.duckdb.execute(f"FROM lake.{self.name} {version} WHERE {condition}", values)
-        return [dict(zip((column[0] for column in cursor.description), row, strict=True)) for row in cursor.fetchall()]
+        return self.lake.query(f"FROM lake.{self.name} {version} WHERE {condition}", values)
 
     def check(self, expected: Iterable[Row], where: Filter | None = None, snapshot: int | None = None,
               readers: Iterable[str] = READERS, ignored: Iterable[str] = ()) -> None:

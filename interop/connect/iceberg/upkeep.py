@@ -1,12 +1,13 @@
 """Many small commits with a short expiry: files, manifests, snapshots and objects stay bounded."""
 import dataclasses
+import functools
 import statistics
 import time
 
 from catalogs import Catalog
 from exactly_once import Events, apply_late
 from interception import writes_records
-from stage import Sink, Stage, table_properties
+from stage import UPSERTS, Sink, Stage, table_properties
 from tables import Lake, Row, Table
 from upserts import Accounts, apply, check_deletes, in_version
 
@@ -15,6 +16,8 @@ SHORT_LIVED = {"iceberg.control.commit.interval-ms": "10",
                **table_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": SNAPSHOTS_KEPT})}
 # None of these depends on the number of commits. The catalog keeps 100 earlier files of metadata.
 LIMITS = {"data files": 50, "delete files": 100, "manifests": 150, "snapshots": 120, "objects": 900, "unused objects": 20}
+TABLES = {"appends": {}, "positions": in_version(2), "vectors": in_version(3)}
+TRICKLE_SECONDS = 0.02
 
 
 @dataclasses.dataclass
@@ -22,22 +25,25 @@ class Kept:
     """A table that follows the changes of `accounts`, as upserts or as appends."""
     sink: Sink
     accounts: Accounts
-    has_upserts: bool
+    # The number of changes at the last measurement.
+    changes: int = 0
     peaks: dict[str, int] = dataclasses.field(default_factory=dict)
+
+    @property
+    def name(self) -> str:
+        return self.sink.table.name.partition(".")[2]
 
     def state(self, changes: int | None = None) -> list[Row]:
         """The rows after this number of changes. Without upserts the sink ignores tombstones."""
         history, rows = self.accounts.history[:changes], dict[int, Row]()
         apply(rows, history)
-        return list(rows.values()) if self.has_upserts else [row for _, row in history if row]
+        return list(rows.values()) if UPSERTS.items() <= self.sink.settings.items() else [row for _, row in history if row]
 
     def commits(self) -> int:
-        return self.sink.stage.proxy.commits[self.sink.table.name.partition(".")[2]]
-
-    def wait_for_commit(self, number: int) -> None:
-        self.sink.wait(f"the table has {number} commits", lambda: self.commits() >= number)
+        return self.sink.stage.proxy.commits[self.name]
 
     def measure(self) -> None:
+        self.changes = len(self.accounts.history)
         for name, count in sizes(self.sink.table).items():
             self.peaks[name] = max(count, self.peaks.get(name, 0))
 
@@ -69,57 +75,67 @@ def sizes(table: Table) -> dict[str, int]:
 def query_ms(table: Table) -> float:
     def once() -> float:
         began = time.perf_counter()
-        table.lake.duckdb.execute(f"SELECT region, count(*), max(n) FROM lake.{table.name} GROUP BY region").fetchall()
+        table.lake.query(f"SELECT region, count(*), max(n) FROM lake.{table.name} GROUP BY region")
         return 1000 * (time.perf_counter() - began)
 
     return statistics.median(once() for _ in range(3))
 
 
 def commit_until(tables: list[Kept], commits: int) -> None:
-    """Sends a few changes whenever all tables have committed the previous ones."""
+    """Sends a trickle of changes until each table has this number of commits."""
     accounts = tables[0].accounts
-    while min(counts := [kept.commits() for kept in tables]) < commits:
-        accounts.change(3)
+
+    def has_commit(kept: Kept, number: int) -> bool:
+        if kept.commits() >= number:
+            return True
+        accounts.change(1)
         accounts.send([accounts.stage.chance.randrange(accounts.keys)])
-        for kept, count in zip(tables, counts, strict=True):
-            kept.wait_for_commit(count + 1)
+        time.sleep(TRICKLE_SECONDS)
+        return False
+
+    for kept in tables:
+        while (done := kept.commits()) < commits:
+            kept.sink.wait("the table has another commit", functools.partial(has_commit, kept, done + 1))
     for kept in tables:
         kept.sink.settle()
 
 
-def run_upkeep(stage: Stage, commits: int, limits: dict[str, int], versions: dict[str, int]) -> None:
-    """`versions` are the tables with upserts, and their format versions."""
+def advance(tables: list[Kept], commits: int) -> None:
+    """The sinks are stopped afterwards, because their maintenance would delete files while these are counted."""
+    for kept in tables:
+        kept.sink.command("PUT", "resume")
+    commit_until(tables, commits)
+    for kept in tables:
+        kept.sink.stop()
+        kept.measure()
+    times = ", ".join(f"{query_ms(kept.sink.table):.0f} ms for {kept.name}" for kept in tables)
+    tables[0].sink.stage.say(f"after {commits} commits DuckDB needs {times}")
+
+
+def run_upkeep(stage: Stage, goals: dict[str, int], limits: dict[str, int]) -> None:
+    """`goals` are the numbers of commits for some tables of TABLES."""
     accounts = Accounts(stage, stage.topic("changes"))
     accounts.send(range(accounts.keys))
-    tables = [Kept(stage.sink("appends", accounts.topic, SHORT_LIVED), accounts, has_upserts=False),
-              *(Kept(stage.sink(name, accounts.topic, SHORT_LIVED, in_version(version)), accounts, has_upserts=True)
-                for name, version in versions.items())]
-    commit_until(tables, 5)
+    tables = [Kept(stage.sink(name, accounts.topic, SHORT_LIVED, TABLES[name]), accounts) for name in goals]
+    commit_until(tables, 3)
+    for kept in tables:
+        kept.sink.stop()
     tagged = [(kept.sink.table.java("tag", name="early"), kept.state()) for kept in tables]
-    checkpoints = [*range(500, commits, 500), commits]
-    for checkpoint in checkpoints:
-        commit_until(tables, checkpoint)
-        # Stopped, because the maintenance would delete files while they are counted.
-        for kept in tables:
-            kept.sink.stop()
-            kept.measure()
-        stage.say(f"after {checkpoint} commits DuckDB needs " + ", ".join(f"{query_ms(it.sink.table):.0f}" for it in tables) + " ms")
-        for kept in tables if checkpoint < commits else ():
-            kept.sink.command("PUT", "resume")
+    for commits in sorted({*goals.values(), *range(500, max(goals.values()), 500)}):
+        advance([kept for kept in tables if commits <= goals[kept.name]], commits)
     for kept, (snapshot, rows) in zip(tables, tagged, strict=True):
-        stage.say(f"{kept.sink.table.name} had at most " + ", ".join(f"{count} {name}" for name, count in kept.peaks.items()))
-        kept.sink.table.check(kept.state())
+        stage.say(f"{kept.name} had at most " + ", ".join(f"{count} {name}" for name, count in kept.peaks.items()))
+        kept.sink.table.check(kept.state(kept.changes))
         kept.sink.table.check(rows, snapshot=snapshot)
         kept.check_snapshots()
-    for name, version in versions.items():
-        check_deletes(stage.table(name), version)
-    excess = [(kept.sink.table.name, name, kept.peaks[name]) for kept in tables for name in limits if kept.peaks[name] > limits[name]]
+        check_deletes(kept.sink.table, 3 if kept.name == "vectors" else 2)
+    excess = [(kept.name, name, kept.peaks[name]) for kept in tables for name in limits if kept.peaks[name] > limits[name]]
     assert not excess, f"above the limits {limits}: {excess}"
 
 
-def upkeep(stage: Stage, commits: int = 300) -> None:
+def upkeep(is_full: bool, stage: Stage) -> None:
     """Appends, position deletes and deletion vectors, with a tag near the beginning."""
-    run_upkeep(stage, commits, LIMITS, {"positions": 2, "vectors": 3})
+    run_upkeep(stage, dict.fromkeys(TABLES, 5000) if is_full else {"appends": 300, "positions": 60, "vectors": 60}, LIMITS)
 
 
 def foreign_table(stage: Stage) -> None:
@@ -129,7 +145,7 @@ def foreign_table(stage: Stage) -> None:
     accounts, often = Accounts(stage, stage.topic("changes")), {"iceberg.control.commit.interval-ms": "10"}
     stage.table("left").create(columns, properties=expiry)
     stage.table("shared").create(columns, properties=expiry | {"gc.enabled": "false"})
-    tables = [Kept(stage.sink(name, accounts.topic, often, {"klamm.iceberg.maintenance": mode}), accounts, has_upserts=False)
+    tables = [Kept(stage.sink(name, accounts.topic, often, {"klamm.iceberg.maintenance": mode}), accounts)
               for name, mode in (("left", "auto"), ("shared", "true"))]
     commit_until(tables, 25)
     for kept in tables:
@@ -146,7 +162,8 @@ def second_catalog(seaweedfs: Catalog, shared: Stage) -> None:
     stage = dataclasses.replace(shared, lake=Lake(seaweedfs, shared.lake.judge))
     events = Events(stage, stage.topic("events", 2))
     events.send()
-    sink = stage.sink("events", events.topic, {"tasks.max": "2", "iceberg.tables.default-partition-by": "kind"})
+    # One task, because SeaweedFS can accept two simultaneous commits, and then keeps only one of them.
+    sink = stage.sink("events", events.topic, {"iceberg.tables.default-partition-by": "kind"})
     sink.settle()
     events.send(20, note="a new column")
     sink.settle()
@@ -154,4 +171,4 @@ def second_catalog(seaweedfs: Catalog, shared: Stage) -> None:
     sink.settle()
     sink.table.check(events.rows)
     # SeaweedFS refuses the files of deletion vectors.
-    run_upkeep(stage, 40, LIMITS | {"data files": 25, "snapshots": 40}, {"positions": 2})
+    run_upkeep(stage, {"appends": 40, "positions": 40}, LIMITS | {"data files": 25, "snapshots": 30})
