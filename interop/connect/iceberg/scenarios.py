@@ -12,6 +12,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 import bench
 import captured
 import column_types
+import command
 import exactly_once
 import logins
 import partitions
@@ -36,7 +37,7 @@ def scenarios(options: argparse.Namespace, second: Callable[[], Future[Catalog]]
              exactly_once.lost_responses, exactly_once.outage, exactly_once.transactions, exactly_once.routing,
              exactly_once.recreated_topic, exactly_once.branch, upserts.keys, upserts.small_buffer, upkeep.foreign_table,
              column_types.avro, column_types.protobuf, column_types.json_schema, column_types.plain_json,
-             column_types.bad_records, logins.logins)
+             column_types.bad_records, logins.logins, command.command)
     return {"upkeep": functools.partial(upkeep.upkeep, options.full),
             **{f"{scenario.__name__}_v{version}": functools.partial(scenario, version)
                for scenario in (upserts.upserts, upserts.compaction) for version in (2, 3)},

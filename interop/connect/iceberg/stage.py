@@ -21,10 +21,11 @@ from wait import PATIENCE, wait_for
 
 Settings = Mapping[str, str]
 JSON = "org.apache.kafka.connect.json.JsonConverter"
-# A killed worker is replaced soon.
+# A killed worker is replaced soon, and a task that stops has time to finish on a busy machine.
 WORKER = {"session.timeout.ms": "2500", "consumer.session.timeout.ms": "2500", "heartbeat.interval.ms": "250",
           "consumer.heartbeat.interval.ms": "250", "offset.flush.interval.ms": "200", "key.converter": JSON,
-          "value.converter": JSON, "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false"}
+          "value.converter": JSON, "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false",
+          "task.shutdown.graceful.timeout.ms": "60000"}
 SINK = {"connector.class": "org.apache.iceberg.connect.IcebergSinkConnector", "iceberg.catalog.type": "rest",
         "iceberg.tables.auto-create-enabled": "true", "iceberg.tables.evolve-schema-enabled": "true",
         "iceberg.control.commit.interval-ms": "200"}
