@@ -14,6 +14,7 @@ BUFFER_MIB = 64
 # It shares no factor with the number of keys, so its multiples visit each key once.
 PRIME = 2_654_435_761
 WARM_UP_ROUNDS, ROUNDS = 3, 3
+IDLE_SECONDS = 10
 # Maximum number of seconds for one load.
 PATIENCE = 3600
 # The heap and the collector of Kafka's connect-distributed.sh.
@@ -64,6 +65,13 @@ def microseconds_per_record(sink: Sink, records: list[tuple[None, bytes]]) -> fl
     return seconds / len(records) * 1e6
 
 
+def idle_milliseconds(sink: Sink) -> float:
+    """The processor time of one second without records. A round includes it while it waits for the commit."""
+    before = processor_seconds(sink.stage.worker.process.pid)
+    time.sleep(IDLE_SECONDS)
+    return (processor_seconds(sink.stage.worker.process.pid) - before) / IDLE_SECONDS * 1000
+
+
 def contender(stage: Stage, name: str, jars: str | None) -> Sink:
     own = stage.beside(name)
     worker = own.add_worker(jars, CALM)
@@ -77,7 +85,7 @@ def contender(stage: Stage, name: str, jars: str | None) -> Sink:
 
 def processor(scale: float, stage: Stage) -> None:
     """One task of each sink appends the same records of plain JSON, in turns."""
-    records = orders(stage, int(500_000 * scale))
+    records = orders(stage, int(1_000_000 * scale))
     apache, klamm = contender(stage, "apache", os.environ["CONNECT"]), contender(stage, "klamm", None)
     rounds = [[microseconds_per_record(sink, records) for sink in (apache, klamm)] for _ in range(WARM_UP_ROUNDS + ROUNDS)]
     for number, (theirs, ours) in enumerate(rounds):
@@ -86,6 +94,7 @@ def processor(scale: float, stage: Stage) -> None:
     ratio = statistics.median(ours / theirs for theirs, ours in rounds[WARM_UP_ROUNDS:])
     stage.say(f"Klamm needs {ratio:.2f} of Apache's processor time; the peaks of resident memory are "
               f"{peak_mib(klamm.stage.worker)} and {peak_mib(apache.stage.worker)} MiB")
+    stage.say(f"without records, Apache needs {idle_milliseconds(apache):.0f} ms a second, and Klamm {idle_milliseconds(klamm):.0f}")
     sums = "count(*), sum(id), sum(address.zip), sum(hash(product, price))"
     assert totals(klamm, sums) == totals(apache, sums)
 
