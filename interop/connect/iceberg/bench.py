@@ -94,7 +94,8 @@ def processor(scale: float, stage: Stage) -> None:
     ratio = statistics.median(ours / theirs for theirs, ours in rounds[WARM_UP_ROUNDS:])
     stage.say(f"Klamm needs {ratio:.2f} of Apache's processor time; the peaks of resident memory are "
               f"{peak_mib(klamm.stage.worker)} and {peak_mib(apache.stage.worker)} MiB")
-    stage.say(f"without records, Apache needs {idle_milliseconds(apache):.0f} ms a second, and Klamm {idle_milliseconds(klamm):.0f}")
+    stage.say(f"without records, Apache needs {idle_milliseconds(apache):.0f} ms a second, "
+              f"and Klamm {idle_milliseconds(klamm):.0f}")
     sums = "count(*), sum(id), sum(address.zip), sum(hash(product, price))"
     assert totals(klamm, sums) == totals(apache, sums)
 

@@ -16,20 +16,23 @@ from wait import wait_for
 # With EXTERNAL, PostgreSQL stores a long value outside its row without trying to compress it.
 TABLE = """
     CREATE TABLE orders (id int PRIMARY KEY, region text, count int NOT NULL, ratio real, price numeric(10, 2), day date,
-        clock time, local timestamp, moment timestamptz, token uuid, tags text[], body text, blob bytea, old int NOT NULL DEFAULT 0);
+        clock time, local timestamp, moment timestamptz, token uuid, tags text[], body text, blob bytea,
+        old int NOT NULL DEFAULT 0);
     ALTER TABLE orders ALTER body SET STORAGE EXTERNAL, ALTER blob SET STORAGE EXTERNAL"""
 INSERT = """
     INSERT INTO orders SELECT n, 'region ' || n % 3, n, n / 8.0, n / 7.0, date '1960-01-01' + n * 50,
         time '00:00' + n * interval '61.000001 s', timestamp '1969-12-31' + n * interval '1 h 0.000001 s',
         timestamptz '2026-01-01 00:00+05:45' + n * interval '1.000001 s', md5(n::text)::uuid, ARRAY['a', NULL, n::text],
-        CASE WHEN n % 5 = 0 THEN repeat(md5(n::text), 100) END, decode(repeat(md5(n::text), CASE WHEN n % 7 = 0 THEN 200 ELSE 1 END), 'hex')
+        CASE WHEN n % 5 = 0 THEN repeat(md5(n::text), 100) END,
+        decode(repeat(md5(n::text), CASE WHEN n % 7 = 0 THEN 200 ELSE 1 END), 'hex')
     FROM generate_series({}, {}) n"""
 TYPES = {"id": "int", "region": "string", "count": "int", "ratio": "float", "price": "decimal(38, 2)", "day": "date",
          "clock": "time", "local": "timestamp", "moment": "timestamptz", "token": "string", "tags": "list<string>",
          "body": "string", "blob": "binary", "old": "int"}
 MIGRATIONS = (
     "ALTER TABLE orders ADD note text; UPDATE orders SET note = 'né ' || id WHERE id % 4 = 0",
-    "ALTER TABLE orders ALTER count TYPE bigint, ALTER ratio TYPE float8; UPDATE orders SET count = count + 5e12, ratio = 0.1 WHERE id % 3 = 0",
+    "ALTER TABLE orders ALTER count TYPE bigint, ALTER ratio TYPE float8; "
+    "UPDATE orders SET count = count + 5e12, ratio = 0.1 WHERE id % 3 = 0",
     "ALTER TABLE orders DROP old, ALTER count DROP NOT NULL; UPDATE orders SET count = NULL WHERE id % 10 = 0")
 # For the values that PostgreSQL writes to JSON as texts, or that need no exact decimal.
 PARSERS: dict[str, Callable[[Any], object]] = {

@@ -161,7 +161,8 @@ def json_schema(stage: Stage) -> None:
     topic = stage.topic("events")
     place = {"type": "object", "properties": {"x": {"type": "number"}, "name": {"type": ["string", "null"]}}}
     fields = {"n": {"type": "integer"}, "real": {"type": "number"}, "text": {"type": ["string", "null"]},
-              "route": {"type": "array", "items": place}, "counts": {"type": "object", "additionalProperties": {"type": "integer"}}}
+              "route": {"type": "array", "items": place},
+              "counts": {"type": "object", "additionalProperties": {"type": "integer"}}}
     rows: list[Row] = [{"n": 2**62 + n, "real": pick((10, 9.99), n), "text": pick((*TEXTS, None), n),
                         "route": [{"x": n / 3, "name": None}] * (n % 3), "counts": {"a": n} if n % 2 else {}} for n in range(20)]
     sink = stage.sink("events", topic, converter(stage, JSON_SCHEMA))

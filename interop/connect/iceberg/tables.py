@@ -166,7 +166,8 @@ class Table:
 
     def check_types(self, expected: Mapping[str, str]) -> None:
         found = self.types()
-        wrong = {name: (found.get(name), expected.get(name)) for name in {*found, *expected} if found.get(name) != expected.get(name)}
+        pairs = {name: (found.get(name), expected.get(name)) for name in {*found, *expected}}
+        wrong = {name: pair for name, pair in pairs.items() if pair[0] != pair[1]}
         assert not wrong, f"{self.name} has other types than the expected ones, which come second: {wrong}"
 
     def files(self, content: str) -> list[Row]:

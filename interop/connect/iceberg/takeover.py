@@ -24,8 +24,8 @@ SCHEMA = {"type": "struct", "fields": [{"field": name, **kind} for name, kind in
 
 
 def record_and_row(n: int) -> tuple[Row, Row]:
-    same = {"n": n, "tiny": n % 100, "short": -n, "ratio": n / 4, "text": f"né {n}" if n % 3 else None, "sizes": [n / 3] * (n % 3),
-            "flags": {"odd": n % 2 == 1}, "place": {"x": n} if n % 2 else None}
+    same = {"n": n, "tiny": n % 100, "short": -n, "ratio": n / 4, "text": f"né {n}" if n % 3 else None,
+            "sizes": [n / 3] * (n % 3), "flags": {"odd": n % 2 == 1}, "place": {"x": n} if n % 2 else None}
     blob, moment = n.to_bytes(2), EPOCH + datetime.timedelta(hours=n, milliseconds=1)
     payload = {"blob": base64.b64encode(blob).decode(), "price": base64.b64encode(blob).decode(), "day": n, "clock": n * 1000,
                "moment": n * 3_600_000 + 1}

@@ -13,7 +13,8 @@ from upserts import Accounts, apply, check_deletes, in_version
 
 SNAPSHOTS_KEPT = 10
 SHORT_LIVED = {"iceberg.control.commit.interval-ms": "10",
-               **table_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": SNAPSHOTS_KEPT})}
+               **table_properties({"history.expire.max-snapshot-age-ms": 1,
+                                   "history.expire.min-snapshots-to-keep": SNAPSHOTS_KEPT})}
 # None of these depends on the number of commits. The catalog keeps 100 earlier files of metadata.
 LIMITS = {"data files": 50, "delete files": 100, "manifests": 150, "snapshots": 120, "objects": 900, "unused objects": 20}
 TABLES = {"appends": {}, "positions": in_version(2), "vectors": in_version(3)}
