@@ -31,8 +31,8 @@ TYPES = {"id": "int", "region": "string", "count": "int", "ratio": "float", "pri
          "body": "string", "blob": "binary", "old": "int"}
 MIGRATIONS = (
     "ALTER TABLE orders ADD note text; UPDATE orders SET note = 'né ' || id WHERE id % 4 = 0",
-    "ALTER TABLE orders ALTER count TYPE bigint, ALTER ratio TYPE float8; "
-    "UPDATE orders SET count = count + 5e12, ratio = 0.1 WHERE id % 3 = 0",
+    """ALTER TABLE orders ALTER count TYPE bigint, ALTER ratio TYPE float8;
+       UPDATE orders SET count = count + 5e12, ratio = 0.1 WHERE id % 3 = 0""",
     "ALTER TABLE orders DROP old, ALTER count DROP NOT NULL; UPDATE orders SET count = NULL WHERE id % 10 = 0")
 # For the values that PostgreSQL writes to JSON as texts, or that need no exact decimal.
 PARSERS: dict[str, Callable[[Any], object]] = {
