@@ -54,6 +54,7 @@ fn the_flags_become_settings_and_secrets_are_not_printed() {
         "iceberg.catalog.uri": "http://127.0.0.1:1",
         "iceberg.catalog.warehouse": "w",
         "iceberg.control.commit.interval-ms": "60000",
+        "iceberg.tables.replace-null-with-default": "false",
         "iceberg.tables": "shop.orders",
         "iceberg.tables.auto-create-enabled": "true",
         "iceberg.tables.default-id-columns": "id",

@@ -42,7 +42,7 @@ pub const USES_DEFAULTS: Setting = Setting::boolean("iceberg.tables.replace-null
 pub const UPSERTS: Setting = Setting::boolean("iceberg.tables.upsert-mode-enabled", false)
     .doc("Whether a record replaces the row with its id. Tombstones then delete, and Debezium's events are applied.");
 pub const CDC_FIELD: Setting = Setting::string("iceberg.tables.cdc-field")
-    .doc("The field whose value D deletes the row with the record's id. It enables upserts.");
+    .doc("The field whose value D or true deletes the row with the record's id. It enables upserts.");
 pub const INTERVAL: Setting = Setting::int("iceberg.control.commit.interval-ms")
     .default("300000")
     .at_least(0)
@@ -110,6 +110,8 @@ pub const SETTINGS: &[Setting] = &[
     URI,
     Setting::string("iceberg.catalog.warehouse").doc("The warehouse that the catalog is asked for."),
     Setting::string("iceberg.catalog.prefix").doc("The part of the catalog's paths after v1, if it names none itself."),
+    Setting::prefix("iceberg.catalog.table-default.").doc("Properties of new tables, unless auto-create-props has them."),
+    Setting::prefix("iceberg.catalog.table-override.").doc("Properties of new tables that replace auto-create-props."),
     Setting::prefix("iceberg.catalog.header.").doc(
         "Header fields for the catalog. X-Iceberg-Access-Delegation=vended-credentials asks it for the credentials of \
          the object store.",
@@ -132,6 +134,10 @@ pub const SETTINGS: &[Setting] = &[
     Setting::password("iceberg.catalog.rest.secret-access-key").doc("Its secret."),
     Setting::password("iceberg.catalog.rest.session-token").doc("Its session token."),
     Setting::string("iceberg.catalog.client.region").doc("The region of S3."),
+    Setting::string("iceberg.catalog.s3.region").doc("Another name for client.region."),
+    Setting::string("iceberg.catalog.client.credentials-provider")
+        .supports(&["software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider"])
+        .doc("Without keys in the settings, the usual sources of credentials are tried in their order."),
     Setting::string("iceberg.catalog.client.assume-role.arn").doc("A role that is assumed for S3 and for signatures."),
     Setting::string("iceberg.catalog.client.assume-role.external-id").doc("The external id for that role."),
     Setting::string("iceberg.catalog.client.assume-role.session-name").doc("The name of its sessions."),
@@ -167,7 +173,11 @@ pub const SETTINGS: &[Setting] = &[
     Setting::string("iceberg.catalog").no_effect("the name of the catalog is not used"),
     Setting::string("iceberg.catalog.io-impl").no_effect("the location of a table selects the object store"),
     Setting::string("iceberg.catalog.token-refresh-enabled").no_effect("tokens of a credential are always renewed"),
-    Setting::prefix("iceberg.control.").no_effect(NO_COORDINATOR),
+    Setting::string("iceberg.control.topic").no_effect(NO_COORDINATOR),
+    Setting::prefix("iceberg.control.group-id").no_effect(NO_COORDINATOR),
+    Setting::string("iceberg.control.commit.timeout-ms").no_effect(NO_COORDINATOR),
+    Setting::string("iceberg.control.commit.threads").no_effect(NO_COORDINATOR),
+    Setting::string("iceberg.control.commit.max-consecutive-failures").no_effect(NO_COORDINATOR),
     Setting::prefix("iceberg.coordinator").no_effect(NO_COORDINATOR),
     Setting::prefix("iceberg.kafka.").no_effect(NO_COORDINATOR),
     Setting::string("iceberg.connect.group-id").no_effect(NO_COORDINATOR),

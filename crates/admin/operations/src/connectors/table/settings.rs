@@ -18,9 +18,9 @@ const SINK: Pairs = &[
     ("iceberg.control.commit.interval-ms", "60000"),
     ("iceberg.tables.auto-create-enabled", "true"),
     ("iceberg.tables.evolve-schema-enabled", "true"),
+    // A field that its writer has set to null must not get its default.
+    ("iceberg.tables.replace-null-with-default", "false"),
 ];
-/// A column that the database has set to null must not get its default.
-const FOR_CHANGE_EVENTS: Pairs = &[(UPSERTS, "true"), ("iceberg.tables.replace-null-with-default", "false")];
 
 /// What a user asks for.
 #[derive(Clone)]
@@ -100,7 +100,7 @@ impl TopicTable {
             config.extend(value.clone().map(|value| (name.to_owned(), value)));
         }
         if content.has_change_events == Some(true) {
-            add(&mut config, FOR_CHANGE_EVENTS);
+            add(&mut config, &[(UPSERTS, "true")]);
         }
         if !self.key.is_empty() {
             add(&mut config, &[(UPSERTS, "true"), (ID_COLUMNS, &self.key.join(","))]);

@@ -60,6 +60,7 @@ pub fn recent_writers(table: &Table) -> BTreeSet<(&str, bool)> {
 pub struct Upkeep {
     /// Whether there was a commit since the last step, or that step has left work.
     may_have_work: bool,
+    committed_at: Option<Instant>,
     last_step: Instant,
     not_before: Instant,
     /// The number of steps in a row that have failed.
@@ -72,6 +73,7 @@ impl Upkeep {
     pub fn new() -> Upkeep {
         Upkeep {
             may_have_work: false,
+            committed_at: None,
             last_step: Instant::now(),
             not_before: Instant::now(),
             failures: 0,
@@ -81,6 +83,7 @@ impl Upkeep {
 
     pub fn note_commit(&mut self) {
         self.may_have_work = true;
+        self.committed_at = Some(Instant::now());
     }
 
     pub fn is_due(&self, table: &Table) -> bool {
@@ -122,7 +125,10 @@ impl Upkeep {
         if first.is_some_and(|(name, _)| name != own_name(table)) {
             return Ok(false);
         }
-        table.reload().await?;
+        // Just after the task's own commit, the table is known from the response.
+        if self.committed_at.take().is_none_or(|at| at.elapsed() > Duration::from_secs(1)) {
+            table.reload().await?;
+        }
         let results = [
             rewrite::files(table, &mut self.unreadable)
                 .await

@@ -34,6 +34,10 @@ const USED_PROPERTIES: [&str; 8] = [
     "write.data.path",
 ];
 
+/// The beginnings of the settings that are properties of new tables. Later ones replace earlier ones.
+const OF_NEW_TABLES: [&str; 3] =
+    ["iceberg.catalog.table-default.", CREATE_PROPERTIES.name, "iceberg.catalog.table-override."];
+
 /// How records become rows.
 #[derive(Clone, Copy)]
 pub struct RowOptions {
@@ -78,7 +82,10 @@ impl Options {
                 row_bytes_max: (settings.number(&BUFFER) as usize / 8).max(4 << 20),
             },
             creates: settings.flag(&CREATES),
-            create_properties: trimmed(settings, CREATE_PROPERTIES.name),
+            create_properties: OF_NEW_TABLES
+                .into_iter()
+                .flat_map(|prefix| trimmed(settings, prefix))
+                .collect(),
             write_properties: trimmed(settings, WRITE_PROPERTIES.name),
             upserts,
             cdc_field: path(settings.text(&CDC_FIELD)),
@@ -109,12 +116,19 @@ pub fn problems(settings: &Settings) -> Vec<Problem> {
     problems.extend(Routes::new(settings).err());
     for (name, value) in settings.properties() {
         let value = value.trim();
-        let of_table = name.strip_prefix(CREATE_PROPERTIES.name).or(name.strip_prefix(WRITE_PROPERTIES.name));
+        let of_table = OF_NEW_TABLES
+            .into_iter()
+            .chain([WRITE_PROPERTIES.name])
+            .find_map(|prefix| name.strip_prefix(prefix));
         let message = match of_table {
             Some("write.format.default") if !value.eq_ignore_ascii_case("parquet") => {
                 "Klamm writes only parquet"
             }
             Some("format-version") if !matches!(value, "2" | "3") => "Klamm writes the versions 2 and 3",
+            None if name == "iceberg.tables.id-columns" => "the setting is iceberg.tables.default-id-columns",
+            None if name == "iceberg.tables.partition-by" => {
+                "the setting is iceberg.tables.default-partition-by"
+            }
             None if name.starts_with("iceberg.hadoop") => {
                 "Klamm has no Hadoop; use iceberg.catalog.s3.endpoint, s3.access-key-id and s3.secret-access-key, or \
                  the settings below iceberg.catalog.gcs and iceberg.catalog.adls"

@@ -29,6 +29,8 @@ fn each_refusal_names_what_to_set_instead() {
         ("iceberg.catalog.header.a b", "c", "valid header field"),
         ("iceberg.catalog.s3.access-key-id", "id", "s3.secret-access-key"),
         ("iceberg.hadoop.fs.s3a.endpoint", "x", "iceberg.catalog.s3.endpoint"),
+        ("iceberg.tables.id-columns", "id", "default-id-columns"),
+        ("iceberg.catalog.table-override.format-version", "1", "versions 2 and 3"),
         ("iceberg.tables", "orders", "NAMESPACE.TABLE"),
         ("iceberg.tables.dynamic-enabled", "true", "set either"),
         ("iceberg.tables.route-field", "type", "iceberg.table.a.b.route-regex"),

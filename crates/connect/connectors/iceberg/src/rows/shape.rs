@@ -124,7 +124,8 @@ impl Node {
         };
         let column = Quoted(&self.name);
         Failure::bad_record(format!(
-            "the column {column} has the type {kind}, and this value of type {given} does not fit"
+            "the column {column} has the type {kind}, which cannot hold this value of type {given} exactly; to \
+             get a column of another type, rename this one"
         ))
     }
 }

@@ -83,6 +83,16 @@ impl Batch {
         Ok(None)
     }
 
+    /// A warning if an update does not show whether it has changed the id columns.
+    pub fn doubt(&self, event: &Event, table: &Table) -> Option<&'static str> {
+        event.before.as_ref().filter(|before| before.is_null())?;
+        let key = &event.sink.record.key;
+        self.key_in(&key.value, key.schema.as_ref(), table.lake.options.rows).is_none().then_some(
+            "its id columns are not the source's primary key, and events lack the old rows. So deletes, and updates of \
+             these columns, leave rows behind; capture the table with REPLICA IDENTITY FULL",
+        )
+    }
+
     fn key_in(&self, value: &Value, schema: Option<&Schema>, options: RowOptions) -> Option<Vec<u8>> {
         self.ids.key.as_ref()?.of_value(&self.shape, value, schema, options.ignores_case)
     }
@@ -102,18 +112,27 @@ impl Batch {
         encoder.row(&self.shape, event.row(), event.sink.record.value.schema.as_ref())?;
         let Encoder { has_unchanged, left_out, .. } = encoder;
         self.partitioner.of_row(&self.row, &mut self.partition)?;
-        match self.ids.key.as_ref().map(|key| key.of_row(&self.shape, &self.row)).transpose()? {
-            None => self.appends.push(&self.partition, &self.row),
-            Some(key) if has_unchanged => {
-                let old_key = event.old_key().and_then(|old| self.key_in(&old, None, options));
-                let donor = old_key.unwrap_or_else(|| key.clone());
-                if donor != key && event.topic.has_several_partitions {
-                    return Err(Failure::bad_record(gaps::UNORDERED));
-                }
-                let written = self.changes.write_partly(key, &self.row, donor, &event.sink.origin);
-                written.ok_or_else(|| Failure::bad_record(gaps::NO_OLD_VALUE))?;
+        let Some(key) = &self.ids.key else {
+            self.appends.push(&self.partition, &self.row);
+            return Ok(left_out);
+        };
+        let key = key.of_row(&self.shape, &self.row)?;
+        // An update can change id columns that are not the source's primary key.
+        let replaced =
+            event.before.as_ref().and_then(|old| self.key_in(old, None, options)).filter(|old| *old != key);
+        if has_unchanged {
+            let moved = event.old_key().and_then(|old| self.key_in(&old, None, options));
+            if moved.as_ref().is_some_and(|old| *old != key) && event.topic.has_several_partitions {
+                return Err(Failure::bad_record(gaps::UNORDERED));
             }
-            Some(key) => self.changes.write(key, &self.row),
+            let donor = moved.or_else(|| replaced.clone()).unwrap_or_else(|| key.clone());
+            let written = self.changes.write_partly(key, &self.row, donor, &event.sink.origin);
+            written.ok_or_else(|| Failure::bad_record(gaps::NO_OLD_VALUE))?;
+        } else {
+            self.changes.write(key, &self.row);
+        }
+        if let Some(old) = replaced {
+            self.changes.delete(old);
         }
         Ok(left_out)
     }

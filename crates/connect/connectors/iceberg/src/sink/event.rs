@@ -6,6 +6,18 @@ use klamm_connect_api::{Bytes, Failure, Field, Origin, SinkRecord, Value};
 
 use crate::options::Options;
 
+const NO_TYPES: &str = "change events without schemas have decimals in base64, and times as numbers without their \
+                        unit; capture the table with Avro or with schemas.enable=true";
+const NO_CDC_FIELD: &str =
+    "some records lack the field of iceberg.tables.cdc-field, so they cannot delete rows";
+
+/// Whether a record is one of the tombstones that follow Debezium's deletes, and add nothing to them. Only a key with a
+/// schema shows that.
+pub fn follows_delete(sink: &SinkRecord) -> bool {
+    let key_name = sink.record.key.schema.as_ref().and_then(|schema| schema.name.as_deref());
+    sink.record.value.value.is_null() && key_name.is_some_and(|name| name.ends_with(".Key"))
+}
+
 /// What the worker knows about the topic of a record.
 #[derive(Clone, Copy)]
 pub struct Topic {
@@ -32,8 +44,10 @@ pub struct Event {
     /// The record with the row as its value.
     pub sink: SinkRecord,
     pub topic: Topic,
-    /// Whether it was an event of Debezium without a schema.
-    pub has_lost_types: bool,
+    /// For an update of Debezium: the old row, which is null unless the database sends it.
+    pub before: Option<Value>,
+    /// What the user must be warned of.
+    pub doubt: Option<&'static str>,
 }
 
 /// A failure, and the record at which its topic stops. The records before that one are still committed.
@@ -63,18 +77,34 @@ pub fn field<'a>(value: &'a Value, path: &[String], uses_defaults: bool) -> Opti
 }
 
 impl Event {
-    pub fn new(mut sink: SinkRecord, topic: Topic, options: &Options) -> Event {
+    /// # Errors
+    /// A bad record if `cdc-field` has an unknown value.
+    pub fn new(sink: SinkRecord, topic: Topic, options: &Options) -> Result<Event, (Box<Origin>, Failure)> {
+        let mut event = Event { operation: Operation::Write, sink, topic, before: None, doubt: None };
         if !options.upserts {
-            return Event { operation: Operation::Write, sink, topic, has_lost_types: false };
+            return Ok(event);
         }
-        let (mut operation, source) = change::open(&mut sink);
-        let code = field(&sink.record.value.value, &options.cdc_field, true).and_then(Value::as_str);
-        if code.is_some_and(|code| code.eq_ignore_ascii_case("d") || code.eq_ignore_ascii_case("delete")) {
-            operation = Operation::Delete;
-        } else if operation == Operation::Read {
-            operation = Operation::Write;
+        let is_update = event.row().get("op").and_then(Value::as_str) == Some("u");
+        let before = event.row().get("before").filter(|_| is_update).cloned();
+        let (operation, source) = change::open(&mut event.sink);
+        event.operation = if operation == Operation::Read { Operation::Write } else { operation };
+        if !source.is_null() {
+            event.before = before;
+            event.doubt = matches!(source, Value::Map(_)).then_some(NO_TYPES);
+        } else if operation == Operation::Write && !options.cdc_field.is_empty() {
+            let Some(code) = field(event.row(), &options.cdc_field, true) else {
+                return Ok(Event { doubt: Some(NO_CDC_FIELD), ..event });
+            };
+            match code.to_string().to_ascii_lowercase().as_str() {
+                "d" | "delete" | "true" => event.operation = Operation::Delete,
+                "i" | "insert" | "c" | "create" | "r" | "read" | "u" | "update" | "false" => {}
+                _ => {
+                    let message = "its iceberg.tables.cdc-field is none of I, C, R, U, D, true and false";
+                    return Err((Box::new(event.sink.origin), Failure::bad_record(message)));
+                }
+            }
         }
-        Event { operation, sink, topic, has_lost_types: matches!(source, Value::Map(_)) }
+        Ok(event)
     }
 
     pub fn row(&self) -> &Value {
@@ -126,7 +156,11 @@ impl Event {
         let SinkRecord { record, origin } = &self.sink;
         let original =
             [&origin.key, &origin.value].into_iter().flatten().map(|bytes| bytes.len()).sum::<usize>();
-        2 * size_of::<Event>() + original + bytes_of(&record.key.value) + bytes_of(&record.value.value)
+        2 * size_of::<Event>()
+            + original
+            + bytes_of(&record.key.value)
+            + bytes_of(&record.value.value)
+            + self.before.as_ref().map_or(0, bytes_of)
     }
 }
 

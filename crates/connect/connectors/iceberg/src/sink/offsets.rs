@@ -4,6 +4,7 @@
 //! together with a snapshot. The snapshot's summary would not do, because other tools expire snapshots.
 
 use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
 use std::sync::Arc;
 
 use klamm_base::Uuid;
@@ -12,10 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::table::Table;
 
-/// The value of the property, such as `{"topic_id":"…","offsets":{"0":42},"sequence_number":7}`.
+/// The value of the property, such as `{"topic_id":"…","starts":{"0":0},"offsets":{"0":42},"sequence_number":7}`.
 #[derive(Default, Deserialize, Serialize)]
 struct Stored {
     topic_id: Option<String>,
+    /// The offsets of the first records that were written, and those after the last ones.
+    starts: BTreeMap<i32, i64>,
     offsets: BTreeMap<i32, i64>,
     /// That of the snapshot with which the value was set.
     sequence_number: i64,
@@ -41,6 +44,7 @@ impl Stored {
             if !options.new_topics.contains(&id) {
                 return Err(other_topic(topic, &id));
             }
+            stored.starts.clear();
             stored.offsets.clear();
         }
         stored.topic_id = Some(id);
@@ -54,8 +58,8 @@ impl Stored {
         {
             let message = format!(
                 "table {}: it was set back to an earlier snapshot, so it lacks records that the connector has written. \
-                 To write them again, stop the connector, remove the table's property {name}, and set the connector's \
-                 offsets to the first missing records",
+                 To write them again, stop the connector, roll back once more, remove the table's property {name}, \
+                 and set the connector's offsets to the first missing records",
                 table.name
             );
             table.lake.context.warn(&format!("{} rollback", table.name), message);
@@ -71,12 +75,35 @@ fn other_topic(topic: &str, id: &str) -> Failure {
     ))
 }
 
+fn changed_offset(topic: &str, partition: i32, found: Option<i64>, known: Option<i64>) -> Failure {
+    if found > known {
+        return Failure::transient(format!(
+            "it has got records of partition {partition} of {topic} from another task, so this one drops its own and \
+             reads on from there"
+        ));
+    }
+    Failure::fatal(format!(
+        "it no longer has the offset that was committed for partition {partition} of {topic}. Unless its property was \
+         changed by hand, the catalog has lost a commit, and cannot take several writers: use one task, and set the \
+         connector's offset of that partition back to {}",
+        found.unwrap_or(0)
+    ))
+}
+
 #[derive(Clone, Copy)]
 struct Position {
+    /// The offset of the first record that the table or the batch has.
+    start: Option<i64>,
     /// The table's offset when the task last knew it.
     stored: Option<i64>,
     /// The offset after the last record that the table or the task's batch has.
     next: Option<i64>,
+}
+
+impl Position {
+    fn written(&self) -> Range<i64> {
+        self.start.unwrap_or(0)..self.next.unwrap_or(0)
+    }
 }
 
 struct Topic {
@@ -92,34 +119,42 @@ pub struct Offsets {
 }
 
 impl Offsets {
-    /// The offset of the first record of this partition that the table lacks.
+    /// The offsets of this partition that the table or the batch has.
     ///
     /// # Errors
     /// A fatal failure if the table's offsets are those of another topic.
     #[inline]
-    pub fn next(&mut self, table: &Table, origin: &Origin, id: Option<Uuid>) -> Result<i64, Failure> {
+    pub fn written(
+        &mut self,
+        table: &Table,
+        origin: &Origin,
+        id: Option<Uuid>,
+    ) -> Result<Range<i64>, Failure> {
         let TopicPartition { topic: name, partition } = &origin.partition;
         if let Some(topic) = self.topics.get(name) {
             if let Some(id) = id.filter(|id| topic.id.is_some_and(|known| known != *id)) {
                 return Err(other_topic(name, &id.to_string()));
             }
             if let Some(position) = topic.partitions.get(partition) {
-                return Ok(position.next.unwrap_or(0));
+                return Ok(position.written());
             }
         }
-        let stored = Stored::read(table, name, id)?.offsets.get(partition).copied();
+        let Stored { starts, offsets, .. } = Stored::read(table, name, id)?;
+        let stored = offsets.get(partition).copied();
+        let position = Position { start: starts.get(partition).copied(), stored, next: stored };
         let topic = self.topics.entry(name.clone()).or_insert(Topic { id, partitions: BTreeMap::new() });
-        topic.partitions.insert(*partition, Position { stored, next: stored });
-        Ok(stored.unwrap_or(0))
+        topic.partitions.insert(*partition, position);
+        Ok(position.written())
     }
 
-    /// Notes that the batch has a record for which [`Offsets::next`] was called.
+    /// Notes that the batch has a record for which [`Offsets::written`] was called.
     #[inline]
     pub fn advance(&mut self, origin: &Origin) {
         let TopicPartition { topic, partition } = &origin.partition;
         if let Some(position) =
             self.topics.get_mut(topic).and_then(|topic| topic.partitions.get_mut(partition))
         {
+            position.start.get_or_insert(origin.offset);
             position.next = Some(origin.offset + 1);
             self.has_uncommitted = true;
         }
@@ -132,24 +167,23 @@ impl Offsets {
     /// The properties for the commit of the batch to the table as it is now.
     ///
     /// # Errors
-    /// A transient failure if another task has written records of the same partitions.
+    /// A transient failure if another task has written records of the same partitions, and a fatal one if the table has
+    /// lost some.
     pub fn properties(&self, table: &Table) -> Result<HashMap<String, String>, Failure> {
         let mut properties = HashMap::new();
         for (name, topic) in &self.topics {
-            let mut advanced =
-                topic.partitions.iter().filter(|(_, position)| position.next != position.stored).peekable();
-            if advanced.peek().is_none() {
+            if topic.partitions.values().all(|position| position.next == position.stored) {
                 continue;
             }
             let mut stored = Stored::read(table, name, topic.id)?;
             stored.sequence_number = table.metadata.next_sequence_number();
-            for (partition, position) in advanced {
-                if stored.offsets.insert(*partition, position.next.unwrap_or(0)) != position.stored {
-                    return Err(Failure::transient(format!(
-                        "it has got records of partition {partition} of {name} from another task, so this one drops its \
-                         own and reads on from there"
-                    )));
+            for (partition, position) in &topic.partitions {
+                let found = stored.offsets.get(partition).copied();
+                if found != position.stored {
+                    return Err(changed_offset(name, *partition, found, position.stored));
                 }
+                stored.starts.extend(position.start.map(|start| (*partition, start)));
+                stored.offsets.extend(position.next.map(|next| (*partition, next)));
             }
             properties
                 .insert(Stored::name(table, name), serde_json::to_string(&stored).map_err(Failure::fatal)?);

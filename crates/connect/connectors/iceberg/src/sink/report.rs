@@ -1,6 +1,7 @@
 //! What users see of one table: warnings, progress and metrics.
 
 use std::collections::HashSet;
+use std::ops::Range;
 
 use klamm_base::text::Quoted;
 use klamm_connect_api::{Context, Counter, Failure, Gauge, Origin, TopicPartition};
@@ -12,6 +13,10 @@ use crate::table::Table;
 
 /// With more tasks than this, a table gets many small files, and commits often conflict.
 const TASKS_MAX: usize = 16;
+
+/// The names of the columns that engines add to each table.
+const RESERVED_NAMES: [&str; 7] =
+    ["_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number"];
 
 pub struct Report {
     context: Context,
@@ -77,8 +82,15 @@ impl Report {
         }
     }
 
-    /// `next` is the offset of the first record that the table lacks.
-    pub fn skipped(&mut self, origin: &Origin, next: i64) {
+    /// `written` are the offsets of this partition that the connector has written to the table.
+    pub fn skipped(&mut self, origin: &Origin, written: &Range<i64>) {
+        let next = written.end;
+        if origin.offset < written.start {
+            self.doubt(
+                "the connector has never written some earlier records to it, but skips them, because it has later \
+                 ones. To get all records, stop the connector, drop the table, and reset the connector's offsets",
+            );
+        }
         self.skipped_records.add(1);
         let partition = &origin.partition;
         if self.skipping.insert(partition.clone()) {
@@ -113,11 +125,10 @@ impl Report {
         }
     }
 
-    pub fn lost_types(&mut self) {
-        if self.warned.insert("types") {
-            let message = "change events without schemas have decimals in base64, and times as numbers without their \
-                           unit; capture the table with Avro or with schemas.enable=true";
-            self.warn("types", message);
+    /// Warns once of something that many records may repeat.
+    pub fn doubt(&mut self, message: &'static str) {
+        if self.warned.insert(message) {
+            self.warn(message, message);
         }
     }
 
@@ -154,6 +165,17 @@ impl Report {
             message += &format!(", and has this task's records until {}", iso::text(millis));
         }
         self.context.report_progress(&self.name, message);
+        let columns = table.metadata.current_schema().as_struct().fields();
+        match columns.iter().find(|column| RESERVED_NAMES.contains(&&*column.name)) {
+            Some(column) => {
+                let name = &column.name;
+                self.warn(
+                    "reserved",
+                    format_args!("Spark reserves the name of its column {name}; rename the field"),
+                );
+            }
+            None => self.clear("reserved"),
+        }
         self.count_files(table);
     }
 

@@ -7,12 +7,12 @@ use std::time::Duration;
 use klamm_base::text::Quoted;
 use klamm_connect_api::change::Operation;
 use klamm_connect_api::{
-    Connector, Context, Counter, Failure, Problem, Setting, Settings, Sink, SinkOffsets, SinkRecord,
-    TopicPartition,
+    Connector, Context, Counter, Failure, Problem, Setting, Settings, Sink, SinkOffset, SinkOffsets,
+    SinkRecord, TopicPartition,
 };
 use tokio::time::Instant;
 
-use super::event::{Event, Stop, Topic, field};
+use super::event::{Event, Stop, Topic, field, follows_delete};
 use super::writer::{Writer, reject};
 use crate::catalog::Catalog;
 use crate::options::{self, CatalogOptions, Options, Routes, TableName, TableOptions};
@@ -119,7 +119,10 @@ impl IcebergSink {
             self.note_unrouted(&sink, is_tombstone);
             return Ok(());
         };
-        let event = Event::new(sink, topic, &self.lake.options);
+        let event = match Event::new(sink, topic, &self.lake.options) {
+            Ok(event) => event,
+            Err((origin, failure)) => return Box::pin(reject(&self.lake, &origin, failure)).await,
+        };
         for name in others {
             Box::pin(self.write(name, event.clone())).await?;
         }
@@ -128,9 +131,7 @@ impl IcebergSink {
 
     fn note_unrouted(&mut self, sink: &SinkRecord, is_tombstone: bool) {
         self.ignored.add(1);
-        // A tombstone after Debezium's delete is needless. Only a key with a schema shows that it is one of these.
-        let key_name = sink.record.key.schema.as_ref().and_then(|schema| schema.name.as_deref());
-        if self.has_warned_of_route || (is_tombstone && key_name.is_some_and(|name| name.ends_with(".Key"))) {
+        if self.has_warned_of_route || follows_delete(sink) {
             return;
         }
         self.has_warned_of_route = true;
@@ -245,15 +246,21 @@ impl IcebergSink {
             self.is_interrupted = false;
             return Ok(());
         };
+        let mut is_only_stop = true;
         while let Some(origin) = stop.origin {
-            match self.commit().await {
-                Ok(()) => {
-                    self.lake.context.reject(&origin, stop.failure.clone()).await?;
-                    break;
-                }
-                // A record that was still waiting for its columns comes earlier.
-                Err(earlier) => stop = earlier,
+            // A record that was still waiting for its columns can stop a topic too. Those that waited after it are dropped,
+            // so the group must then stay where it is.
+            if let Err(other) = self.commit().await {
+                stop = other;
+                is_only_stop = false;
+                continue;
             }
+            if is_only_stop {
+                let offset = SinkOffset { offset: origin.offset, metadata: String::new() };
+                self.lake.context.commit(&[(origin.partition.clone(), offset)].into()).await?;
+            }
+            self.lake.context.reject(&origin, stop.failure.clone()).await?;
+            break;
         }
         Err(stop.failure)
     }

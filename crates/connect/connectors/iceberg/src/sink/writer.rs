@@ -8,7 +8,7 @@ use klamm_connect_api::{Failure, FailureKind, Origin, Schema, TopicPartition};
 use tokio::time::Instant;
 
 use super::batch::Batch;
-use super::event::{Event, Stop};
+use super::event::{self, Event, Stop};
 use super::offsets::Offsets;
 use super::report::Report;
 use super::schema;
@@ -51,6 +51,8 @@ pub struct Writer {
     /// JSON can begin with 10 and continue with 9.99.
     waiting: Vec<Event>,
     waiting_bytes: usize,
+    /// Whether the last event was a delete other than a tombstone.
+    was_delete: bool,
     /// When the writer was opened, or has last committed.
     pub used_at: Instant,
     upkeep: Upkeep,
@@ -69,6 +71,7 @@ impl Writer {
             offsets: Offsets::default(),
             waiting: Vec::new(),
             waiting_bytes: 0,
+            was_delete: false,
             used_at: Instant::now(),
             upkeep: Upkeep::new(),
         };
@@ -132,13 +135,13 @@ impl Writer {
             }
             return Ok(true);
         };
-        let next = self
+        let written = self
             .offsets
-            .next(table, origin, event.topic.id)
+            .written(table, origin, event.topic.id)
             .map_err(|failure| stop(table, origin, failure))?;
-        if origin.offset < next {
-            Box::pin(check_end(table, origin, next)).await?;
-            self.report.skipped(origin, next);
+        if origin.offset < written.end {
+            Box::pin(check_end(table, origin, written.end)).await?;
+            self.report.skipped(origin, &written);
             return Ok(true);
         }
         let record_schema =
@@ -161,6 +164,7 @@ impl Writer {
                 table.cache.keep_bounds(key.ids[0]);
             }
         }
+        let follows_delete = std::mem::replace(&mut self.was_delete, event.operation == Operation::Delete);
         match batch.add(event, table) {
             Ok(left_out) => {
                 self.offsets.advance(origin);
@@ -168,10 +172,14 @@ impl Writer {
                 if let Some(field) = left_out {
                     self.report.left_out(&field, self.lake.options.rows.evolves);
                 }
-                if event.has_lost_types {
-                    self.report.lost_types();
+                for message in event.doubt.into_iter().chain(batch.doubt(event, table)) {
+                    self.report.doubt(message);
                 }
             }
+            // Its key is the source's primary key, and the id columns are others.
+            Err(_)
+                if event.operation == Operation::Tombstone
+                    && (follows_delete || event::follows_delete(&event.sink)) => {}
             Err(_) if may_wait && needs_change(table, batch, event) => return Ok(false),
             Err(failure) => {
                 let failure = schema::explain(&self.lake, &self.options, Some(table), event, failure);

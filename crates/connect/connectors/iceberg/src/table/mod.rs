@@ -110,8 +110,8 @@ impl Table {
         let loaded = self.lake.catalog.load(&self.name).await?;
         let Some(loaded) = loaded.filter(|loaded| loaded.metadata.uuid() == self.metadata.uuid()) else {
             return Err(Failure::fatal(
-                "it was dropped, renamed or replaced. After a restart, the task writes only further records to the \
-                 table of this name; for all records, stop the connector and reset its offsets",
+                "it was dropped, renamed or replaced. To write all records to the table of this name, stop the \
+                 connector and reset its offsets before it runs again. A restart writes only further records",
             ));
         };
         self.storage.renew(loaded.stores);

@@ -28,7 +28,10 @@ fn a_task_skips_what_the_table_has_and_warns_meanwhile() {
     with_lake(async |lake| {
         lake.task(&[]).await.commit(numbered(0..3)).await.unwrap();
         // Tables of all releases have the property in this form.
-        let stored = format!(r#"{{"topic_id":"{}","offsets":{{"0":3}},"sequence_number":1}}"#, Uuid([1; 16]));
+        let stored = format!(
+            r#"{{"topic_id":"{}","starts":{{"0":0}},"offsets":{{"0":3}},"sequence_number":1}}"#,
+            Uuid([1; 16])
+        );
         assert_eq!(lake.metadata().properties()["klamm.offsets.sink.orders"], stored);
         let mut task = lake.task(&[]).await;
         task.commit(numbered(0..2)).await.unwrap();
@@ -188,6 +191,7 @@ fn the_records_before_one_that_stops_the_task_are_committed() {
         let values = [json!({"id": 0}), json!({"id": 1}), json!({"id": "two"}), json!({"id": 3})];
         let failure = lake.task(&[]).await.commit(records(0, &values)).await.unwrap_err();
         assert_eq!((failure.kind, lake.ids(TABLE).await), (FailureKind::BadRecord, vec![0, 1]));
+        assert_eq!(lake.topic.memory.sink_offsets.borrow()[&TopicPartition::new("orders", 0)].offset, 2);
     });
 }
 
@@ -252,5 +256,28 @@ fn a_table_that_records_no_longer_name_may_be_dropped() {
             task.sink.assigned(&[TopicPartition::new("orders", 1)], &mut Default::default()).await,
             Ok(())
         );
+    });
+}
+
+#[test]
+fn a_commit_that_the_catalog_has_lost_stops_the_task() {
+    with_lake(async |lake| {
+        let mut task = lake.task(&[]).await;
+        task.commit(numbered(0..1)).await.unwrap();
+        let earlier = lake.metadata();
+        task.commit(numbered(1..2)).await.unwrap();
+        lake.state.borrow_mut().tables.insert(TABLE.to_owned(), earlier);
+        let failure = task.commit(numbered(2..3)).await.unwrap_err();
+        assert!(failure.kind == FailureKind::Fatal && failure.message.ends_with("back to 1"), "{failure}");
+    });
+}
+
+#[test]
+fn records_before_those_of_the_table_cause_a_lasting_warning() {
+    with_lake(async |lake| {
+        lake.task(&[]).await.commit(numbered(2..3)).await.unwrap();
+        let mut task = lake.task(&[]).await;
+        task.commit(numbered(0..4)).await.unwrap();
+        assert!(task.warnings().contains("never written some earlier records"));
     });
 }

@@ -207,3 +207,35 @@ fn an_odd_record_does_not_prevent_the_table() {
         assert_eq!((lake.ids(TABLE).await, lake.rejected().len()), (vec![1], 1));
     });
 }
+
+#[test]
+fn id_columns_other_than_the_primary_key_follow_the_old_rows() {
+    with_lake(async |lake| {
+        let mut task = lake.task(&[EVENTS[0], ("iceberg.tables.default-id-columns", "mail")]).await;
+        let row = |id: i64, mail: &str| json!({"id": id, "mail": mail});
+        let key = |id: i64| plain(&json!({"id": id}));
+        let update = json!({"op": "u", "before": row(1, "a"), "after": row(1, "new"), "source": {}});
+        task.commit(vec![event(0, "c", row(1, "a")), event(1, "c", row(2, "b"))]).await.unwrap();
+        let tombstone = record(0, 4, key(2), SchemaAndValue::NULL);
+        task.commit(vec![record(0, 2, key(1), plain(&update)), event(3, "d", row(2, "b")), tombstone])
+            .await
+            .unwrap();
+        assert_eq!(lake.rows().await, [row(1, "new")]);
+        assert!(!task.warnings().contains("REPLICA IDENTITY"));
+        task.commit(vec![event(5, "u", row(1, "new"))]).await.unwrap();
+        assert!(task.warnings().contains("REPLICA IDENTITY FULL"));
+    });
+}
+
+#[test]
+fn a_missing_or_unknown_operation_is_reported() {
+    with_lake(async |lake| {
+        let settings = [UPSERTS[1], ("iceberg.tables.cdc-field", "_deleted"), ("errors.tolerance", "all")];
+        let mut task = lake.task(&settings).await;
+        let values = [json!({"id": 0}), json!({"id": 1}), json!({"id": 1, "_deleted": "true"})];
+        let further = [json!({"id": 2, "_deleted": "T"}), json!({"id": 3, "_deleted": false})];
+        task.commit(records(0, &[&values[..], &further].concat())).await.unwrap();
+        assert_eq!((lake.ids(TABLE).await, lake.rejected().len()), (vec![0, 3], 1));
+        assert!(task.warnings().contains("lack the field") && task.warnings().contains("Spark reserves"));
+    });
+}
