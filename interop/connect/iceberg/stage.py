@@ -147,6 +147,10 @@ class Sink:
     def stop(self) -> None:
         self.command("PUT", "stop")
         wait_for(f"{self.name} has stopped", lambda: not self.stage.worker.tasks(self.name))
+        # The status loses a task at once, although that may still commit. It leaves its group last.
+        group = f"connect-{self.name}"
+        describe = self.stage.broker.admin.describe_consumer_groups
+        wait_for(f"the tasks of {self.name} have ended", lambda: not describe([group])[group].result().members)
 
     def status(self) -> Any:
         return self.stage.worker.call("GET", f"/connectors/{self.name}/status?warnings=true")[1]

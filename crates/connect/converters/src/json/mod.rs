@@ -3,12 +3,13 @@
 //! - `converter`: the converter and its settings; `options`: those that affect values
 //! - `write`: values as text; `text`: strings and bytes as text
 //! - `encodings`: input as UTF-8; `tokens`: its syntax; `strings`: its escapes; `node`: access to its parts
-//! - `read`, `schemaless`: values from it, with and without a schema; `scalars`: their numbers
+//! - `read`, `schemaless`: values from it, with and without a schema; `scalars`: their numbers; `layouts`: their keys
 //! - `schema_text`, `schema_read`: schemas as text, and from it; `known_schemas`: their cache
 
 mod converter;
 mod encodings;
 mod known_schemas;
+mod layouts;
 mod losses;
 mod node;
 mod options;

@@ -1,9 +1,9 @@
 //! Values from JSON without a schema. Integers are `INT64`, or decimals if they are larger. Other numbers are
 //! `FLOAT64`, and objects are maps.
 
-use klamm_connect_api::data::in_hash_order;
 use klamm_connect_api::{Failure, Value};
 
+use super::layouts::Layout;
 use super::node::Node;
 use super::scalars::{float, integer};
 use super::tokens::{Kind, Tokens};
@@ -44,11 +44,13 @@ fn array(node: Node<'_>, read_object: ReadObject) -> Read {
 }
 
 fn hashed_object(node: Node<'_>) -> Read {
-    let mut entries = Vec::with_capacity(node.members().count());
-    for (name, member) in node.members() {
-        entries.push((string(name), value(member, hashed_object)?));
+    let layout = Layout::of(node);
+    let mut entries: Vec<_> = layout.keys.iter().map(|key| (key.clone(), Value::Null)).collect();
+    // Of members with the same name, the last one counts.
+    for ((_, member), position) in node.members().zip(&layout.positions) {
+        entries[*position].1 = value(member, hashed_object)?;
     }
-    Ok(Value::Map(in_hash_order(entries)))
+    Ok(Value::Map(entries))
 }
 
 fn ordered_object(node: Node<'_>) -> Read {

@@ -49,6 +49,8 @@ impl FileOptions {
                 size("write.parquet.row-group-size-bytes", 128 << 20)?.min(buffer_bytes / 16),
             ))
             .set_data_page_size_limit(size("write.parquet.page-size-bytes", 1 << 20)?)
+            // A column with more different values than this costs much time for its dictionary, and gains little.
+            .set_dictionary_page_size_limit(128 << 10)
             // The path in a file of position deletes must be whole in its bounds.
             .set_statistics_truncate_length(Some(PATH_BYTES_MAX));
         Ok(FileOptions {

@@ -24,23 +24,20 @@ pub enum Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
-    #[inline]
+    /// Inlined, because most callers know the variant, and a copy of a known size needs no call.
+    #[inline(always)]
     pub fn write(self, out: &mut Vec<u8>) {
-        let mut put = |tag: u8, bytes: &[u8]| {
-            out.push(tag);
-            out.extend_from_slice(bytes);
-        };
         match self {
-            Cell::Null => put(0, &[]),
-            Cell::Integer(number) => put(1, &number.to_le_bytes()),
-            Cell::Float(number) => put(2, &number.to_le_bytes()),
-            Cell::Decimal(number) => put(3, &number.to_le_bytes()),
+            Cell::Null => out.push(0),
+            Cell::Integer(number) => put(out, 1, number.to_le_bytes()),
+            Cell::Float(number) => put(out, 2, number.to_le_bytes()),
+            Cell::Decimal(number) => put(out, 3, number.to_le_bytes()),
             Cell::Bytes(bytes) => {
-                put(4, &(bytes.len() as u32).to_le_bytes());
+                put(out, 4, (bytes.len() as u32).to_le_bytes());
                 out.extend_from_slice(bytes);
             }
-            Cell::Group(count) => put(5, &(count as u32).to_le_bytes()),
-            Cell::Unchanged => put(6, &[]),
+            Cell::Group(count) => put(out, 5, (count as u32).to_le_bytes()),
+            Cell::Unchanged => out.push(6),
         }
     }
 
@@ -67,6 +64,12 @@ impl<'a> Cell<'a> {
     pub fn first(mut cells: &'a [u8]) -> Cell<'a> {
         Cell::read(&mut cells)
     }
+}
+
+#[inline]
+fn put<const N: usize>(out: &mut Vec<u8>, tag: u8, bytes: [u8; N]) {
+    out.push(tag);
+    out.extend_from_slice(&bytes);
 }
 
 #[inline]
