@@ -146,7 +146,9 @@ fn every_class_has_recorded_cases() {
         let is_recorded =
             [RECORDED, RECORDED_OUTBOX].iter().any(|cases| cases.contains(&format!("\nvalid {name}")));
         let lacks_original = class.name.starts_with("io.confluent.") || name == "UnwrapFromEnvelope";
-        assert!(is_recorded || lacks_original, "{name}");
+        // Iceberg's transforms have hand-written cases, in `iceberg_classes.rs` of `klamm-connect`.
+        let is_of_iceberg = class.name.starts_with("org.apache.iceberg.");
+        assert!(is_recorded || lacks_original || is_of_iceberg, "{name}");
     }
 }
 
