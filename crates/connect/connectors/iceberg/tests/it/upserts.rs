@@ -54,10 +54,10 @@ fn a_table_has_the_last_row_of_each_key_whatever_happens_randomized() {
                     expected.insert(id, (!is_deleted).then_some(row));
                 }
                 let task = &mut tasks[partition];
-                match dice.pick(&["lost", "failed", "crash", "replay", "none", "none"]) {
-                    &"lost" => lake.trouble(Trouble::Lost(503)),
-                    &"failed" => lake.trouble(Trouble::Failed(409)),
-                    &what @ ("crash" | "replay") => {
+                match *dice.pick(&["lost", "failed", "crash", "replay", "none", "none"]) {
+                    "lost" => lake.trouble(Trouble::Lost(503)),
+                    "failed" => lake.trouble(Trouble::Failed(409)),
+                    what @ ("crash" | "replay") => {
                         task.sink.put(log[committed[partition]..].to_vec()).await.unwrap();
                         *task = lake.task(&settings).await;
                         committed[partition] /= if what == "replay" { 2 } else { 1 };
