@@ -1,5 +1,5 @@
-// Generates cases for transforms, predicates and date patterns, and prints them with Java's results: Transforms SEED ROUNDS [outbox].
-// With the third argument, the cases are events of an outbox table.
+// Generates cases for transforms, predicates and date patterns, and prints them with Java's results: Transforms SEED ROUNDS [SET].
+// The set outbox has events of an outbox table, and the set iceberg is for the transforms of Apache Iceberg.
 // The tests of crates/connect/transforms replay them. Lines, whose words have %XX for special bytes:
 //
 //   valid|invalid CLASS NAME=VALUE...      a new instance, or settings that are refused
@@ -50,12 +50,21 @@ public class Transforms {
     static Random random;
     /** Debezium's EventRouter and PartitionRouting refuse the records of a sink. */
     static boolean isOnlySource;
+    /** Iceberg's transforms come with its sink. */
+    static boolean isOnlySink;
     static final StringBuilder out = new StringBuilder();
 
     public static void main(String[] arguments) throws Exception {
         TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
         Locale.setDefault(Locale.US);
         random = new Random(Long.parseLong(arguments[0]));
+        if (arguments.length > 2 && arguments[2].equals("iceberg")) {
+            System.out.println("# Recorded by interop/connect/formats/Transforms.java from Iceberg 1.12.0.");
+            isOnlySink = true;
+            for (int round = Integer.parseInt(arguments[1]); round > 0; round--) icebergCases();
+            System.out.print(out);
+            return;
+        }
         System.out.printf("# Recorded by interop/connect/formats/Transforms.java from Kafka %s and Debezium %s with Java %d.%n",
             ((Versioned) make("Filter")).version(), ((Versioned) make("ExtractNewRecordState")).version(),
             Runtime.version().feature());
@@ -185,6 +194,36 @@ public class Transforms {
         };
     }
 
+    static void icebergCases() throws Exception {
+        Supplier<SchemaAndValue> rows = rows(depth -> builder(0));
+        run("CopyValue", rows, "source.field", name(), "target.field", pick("copy", "copy", name()));
+        run("KafkaMetadataTransform", rows, "field_name", maybe(50, pick("k", "a")), "nested", flag(),
+            "external_field", maybe(40, pick("site,eu", "site,eu", "site", "a,b,c")));
+        run("DebeziumTransform", changeEvents(), "cdc.target.pattern", maybe(50, pick("lake.{db}_{table}", "all", "")));
+        run("DmsTransform", () -> {
+            if (chance(15)) return rows.get();
+            Map<String, Object> metadata = new HashMap<>(Map.of("operation", pick("load", "insert", "update", "delete"), "timestamp", "noon"));
+            if (chance(90)) metadata.putAll(Map.of("schema-name", "shop", "table-name", "orders"));
+            Object row = withoutSchema(value(struct(0, depth -> builder(0)).build(), false));
+            return new SchemaAndValue(null, Map.of(chance(90) ? "data" : "control", row, "metadata", metadata));
+        });
+    }
+
+    static Supplier<SchemaAndValue> changeEvents() {
+        Schema row = struct(0, depth -> builder(0)).field("n", Schema.INT32_SCHEMA).name("t.Value").optional().build();
+        SchemaBuilder source = SchemaBuilder.struct().field("db", Schema.STRING_SCHEMA).field("table", Schema.STRING_SCHEMA);
+        if (chance(50)) source.field("schema", Schema.STRING_SCHEMA);
+        Schema envelope = SchemaBuilder.struct().name("t.Envelope").field("before", row).field("after", row).field("source", source.build())
+            .field("op", Schema.STRING_SCHEMA).field("ts_ms", Schema.INT64_SCHEMA).build();
+        return () -> {
+            if (chance(8)) return pick(SchemaAndValue.NULL, new SchemaAndValue(null, "heartbeat"));
+            String op = pick("c", "r", "u", "u", "d", "d", "t");
+            Struct event = ((Struct) value(envelope, false)).put("op", op).put("before", op.matches("u|d") ? value(row, false) : null)
+                .put("after", op.matches("d|t") ? null : value(row, false));
+            return chance(60) ? new SchemaAndValue(envelope, event) : new SchemaAndValue(null, withoutSchema(event));
+        };
+    }
+
     /** A class with its settings, of which those with null are left out, and a few records. */
     static void run(String name, Supplier<SchemaAndValue> data, String... pairs) throws Exception {
         Map<String, String> settings = new LinkedHashMap<>();
@@ -201,7 +240,7 @@ public class Transforms {
         boolean isDebezium = instance.getClass().getName().startsWith("io."), isKey = name.endsWith("$Key");
         // Debezium's router caches by schema alone, which in real events is named after the topic.
         String topic = pick(TOPICS);
-        SchemaAndValue other = isDebezium ? rows(depth -> builder(0)).get() : new SchemaAndValue(null, "k");
+        SchemaAndValue other = isDebezium || name.equals("DebeziumTransform") ? rows(depth -> builder(0)).get() : new SchemaAndValue(null, "k");
         for (int i = 0; i < 3; i++) {
             SchemaAndValue main = data.get();
             ConnectRecord record = record(isDebezium || chance(50) ? topic : pick(TOPICS), isKey ? main : other, isKey ? other : main, isDebezium);
@@ -222,12 +261,13 @@ public class Transforms {
     static Configurable make(String name) throws Exception {
         String prefix = name.matches("Extract.*State|.*Logical.*|outbox.*|partitions.*") ? "io.debezium.transforms." : "org.apache.kafka.connect.transforms.";
         if (name.equals("ReadToInsertEvent")) prefix = "io.debezium.connector.mysql.transforms.";
+        if (isOnlySink) prefix = "org.apache.iceberg.connect.transforms.";
         return (Configurable) Class.forName(prefix + name).getConstructor().newInstance();
     }
 
     static ConnectRecord record(String topic, SchemaAndValue key, SchemaAndValue value, boolean hasList) {
         Long time = chance(15) ? null : Math.abs(millis());
-        ConnectRecord record = !isOnlySource && chance(70)
+        ConnectRecord record = isOnlySink || !isOnlySource && chance(70)
             ? new SinkRecord(topic, 3, key.schema(), key.value(), value.schema(), value.value(), random.nextInt(99), time, TimestampType.CREATE_TIME)
             : new SourceRecord(null, null, topic, pick(null, 0), key.schema(), key.value(), value.schema(), value.value(), time);
         while (chance(25)) record.headers().addInt(pick("h", "g"), random.nextInt(9));

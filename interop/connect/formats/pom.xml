@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka Connect's converters and transforms, Debezium's transforms, and the reference implementation of Avro. -->
+<!-- Kafka Connect's converters and transforms, the transforms of Debezium and Iceberg, and the reference implementation of Avro. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.klamm.interop</groupId>
@@ -31,6 +31,11 @@
       <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-mysql</artifactId>
       <version>3.7.1.Final</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.iceberg</groupId>
+      <artifactId>iceberg-kafka-connect-transforms</artifactId>
+      <version>1.12.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.avro</groupId>

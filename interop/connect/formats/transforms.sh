@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares Klamm's transforms and predicates with those of Kafka Connect and Debezium, on generated cases.
+# Compares Klamm's transforms and predicates with those of Kafka Connect, Debezium and Iceberg, on generated cases.
 #
 #   transforms.sh [SEED]      a fresh set of cases
 #   transforms.sh --record    replaces the sample that `cargo test` replays
@@ -10,7 +10,7 @@ here=$interop/connect/formats
 jars=${CONNECT_JARS:-$INTEROP_WORK/connect-formats}
 [[ -n ${CONNECT_JARS:-} ]] || need_jars "$here/pom.xml" "$jars"
 
-# generate SEED ROUNDS [outbox]
+# generate SEED ROUNDS [outbox|iceberg]
 generate() {
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp "$jars/*" "$here/Transforms.java" "$@"
 }
@@ -18,6 +18,7 @@ generate() {
 if [[ ${1:-} == --record ]]; then
   generate 1 6 >"$repo/crates/connect/transforms/src/tests/recorded.txt"
   generate 1 21 outbox >"$repo/crates/connect/transforms/src/tests/recorded-outbox.txt"
+  generate 1 12 iceberg >"$repo/crates/connect/transforms/src/tests/recorded-iceberg.txt"
   exit
 fi
 
@@ -26,5 +27,6 @@ echo "transforms: seed $seed"
 export KLAMM_TEST_TRANSFORM_CASES=$INTEROP_WORK/transform-cases.txt
 generate "$seed" 300 >"$KLAMM_TEST_TRANSFORM_CASES"
 generate "$seed" 100 outbox >>"$KLAMM_TEST_TRANSFORM_CASES"
+generate "$seed" 100 iceberg >>"$KLAMM_TEST_TRANSFORM_CASES"
 cd "$repo"
 cargo test --workspace --lib -- --ignored fresh_transform_cases

@@ -1,7 +1,5 @@
 //! Debezium's change events as a sink sees them, with or without a schema.
 
-use std::mem::take;
-
 use crate::data::{SchemaAndValue, Value};
 use crate::record::SinkRecord;
 
@@ -42,8 +40,8 @@ pub fn open(sink: &mut SinkRecord) -> (Operation, Value) {
     let Some(operation) = of_envelope(value) else {
         return (of_other(value, &sink.origin.partition.topic), Value::Null);
     };
-    let source = take_field(value, "source");
-    let row = take_field(value, if operation == Operation::Delete { "before" } else { "after" });
+    let source = value.take_field("source");
+    let row = value.take_field(if operation == Operation::Delete { "before" } else { "after" });
     // A struct has its schema in itself.
     sink.record.value = SchemaAndValue::schemaless(row);
     (operation, source)
@@ -86,18 +84,4 @@ fn is_notice(value: &Value, topic: &str) -> bool {
     let is_transaction =
         topic.ends_with(".transaction") && has_all(&["status", "event_count", "data_collections"]);
     is_schema_change || is_transaction || topic.starts_with("__debezium-heartbeat.")
-}
-
-fn take_field(value: &mut Value, name: &str) -> Value {
-    match value {
-        Value::Struct(fields) => match fields.schema().index_of(name) {
-            Some(index) => take(&mut fields.values_mut()[index]),
-            None => Value::Null,
-        },
-        Value::Map(entries) => {
-            let entry = entries.iter_mut().find(|(key, _)| key.as_str() == Some(name));
-            entry.map(|(_, value)| take(value)).unwrap_or_default()
-        }
-        _ => Value::Null,
-    }
 }

@@ -164,29 +164,6 @@ fn a_field_is_copied() {
     assert!(transform("CopyValue", &missing, &Value::Null, &row_with_schema()).value.is_err());
 }
 
-#[test]
-fn a_message_of_dms_becomes_its_row() {
-    for (given, operation) in [("load", "I"), ("update", "U"), ("delete", "D")] {
-        let metadata =
-            json!({"operation": given, "timestamp": "noon", "schema-name": "s", "table-name": "t"});
-        let expected = json!({"n": 1, "_cdc": {"op": operation, "ts": "noon", "source": "s.t"}});
-        assert_eq!(
-            value_after("DmsTransform", &[], &json!({"data": {"n": 1}, "metadata": metadata})),
-            expected
-        );
-    }
-    assert_eq!(value_after("DmsTransform", &[], &json!({"control": {}, "metadata": {}})), "dropped");
-    assert!(transform("DmsTransform", &[], &Value::Null, &row_with_schema()).value.is_err());
-}
-
-#[test]
-fn tombstones_pass_unchanged() {
-    for name in ["CopyValue", "DebeziumTransform", "DmsTransform", "KafkaMetadataTransform"] {
-        let pairs = [("source.field", "n"), ("target.field", "m")];
-        assert!(value_after(name, &pairs, &Value::Null).is_null(), "{name}");
-    }
-}
-
 /// Why a worker refuses a sink with these settings.
 fn refusal(plugins: &Plugins, pairs: &[(&str, &str)]) -> String {
     let properties = |pairs: &[(&str, &str)]| -> Properties {
@@ -220,7 +197,6 @@ fn a_missing_class_is_answered_with_its_replacement() {
     }
     let sink = [("connector.class", "io.tabular.iceberg.connect.IcebergSinkConnector")];
     assert!(refusal(&plugins, &sink).ends_with(" org.apache.iceberg.connect.IcebergSinkConnector."));
-    assert!(refusal(&Plugins::default(), &sink).contains("built with the feature iceberg"));
 }
 
 #[test]

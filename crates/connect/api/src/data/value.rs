@@ -77,6 +77,21 @@ impl Value {
         }
     }
 
+    /// Takes the field of [`Value::get_without_default`], and leaves null in its place. It is null if there is none.
+    #[must_use]
+    pub fn take_field(&mut self, name: &str) -> Value {
+        let field = match self {
+            Value::Struct(fields) => {
+                fields.schema().index_of(name).map(|index| &mut fields.values_mut()[index])
+            }
+            Value::Map(entries) => {
+                entries.iter_mut().find(|(key, _)| key.as_str() == Some(name)).map(|(_, value)| value)
+            }
+            _ => None,
+        };
+        field.map(std::mem::take).unwrap_or_default()
+    }
+
     /// Like [`Value::get`], but a field that is null stays null even if it has a default.
     pub fn get_without_default(&self, name: &str) -> Option<&Value> {
         match self {

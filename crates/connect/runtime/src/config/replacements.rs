@@ -6,7 +6,6 @@ const PACKAGE: &str = "org.apache.iceberg.connect.";
 /// That of the same classes before they moved to Apache.
 const OLDER_PACKAGE: &str = "io.tabular.iceberg.connect.";
 
-const SINK: &str = "IcebergSinkConnector";
 const WITHOUT_REPLACEMENT: [&str; 2] = ["transforms.JsonToMapTransform", "transforms.MongoDebeziumTransform"];
 
 /// A sentence that names the replacement of a class that was not found, or says that there is none. `None` if nothing is known
@@ -17,9 +16,6 @@ pub fn replacement_advice(plugins: &Plugins, class: &str) -> Option<String> {
     let newer = format!("{PACKAGE}{name}");
     if plugins.get(&newer).is_some() {
         return (newer != class).then(|| format!("Its replacement is {newer}."));
-    }
-    if name == SINK {
-        return Some(format!("Only a worker that is built with the feature iceberg has {newer}."));
     }
     WITHOUT_REPLACEMENT.contains(&name).then(|| "Klamm has no replacement for this class.".to_owned())
 }

@@ -121,6 +121,18 @@ pub fn copied(source: Struct, uses_defaults: bool) -> Result<Vec<Value>, Failure
     Ok(values)
 }
 
+/// Like [`copied`], but only a required field gets its default, because it cannot stay null.
+///
+/// # Errors
+/// As [`check`].
+pub fn copied_with_nulls(mut source: Struct) -> Result<Vec<Value>, Failure> {
+    let schema = source.schema().clone();
+    for (field, value) in schema.fields().iter().zip(source.values_mut()) {
+        fill(field, value, !field.schema.is_optional);
+    }
+    copied(source, false)
+}
+
 /// Makes a struct from `values`, and pairs it with its schema.
 pub fn data(schema: &Schema, values: Vec<Value>) -> SchemaAndValue {
     SchemaAndValue::new(schema, Struct::new(schema.clone(), values))

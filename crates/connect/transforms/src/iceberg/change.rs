@@ -16,18 +16,6 @@ pub const INSERT: &str = "I";
 pub const UPDATE: &str = "U";
 pub const DELETE: &str = "D";
 
-/// Takes a field out of a struct, or an entry out of a map. It is null if there is none.
-pub fn take_member(event: &mut Value, name: &str) -> Value {
-    let member = match event {
-        Value::Struct(fields) => fields.schema().index_of(name).map(|index| &mut fields.values_mut()[index]),
-        Value::Map(entries) => {
-            entries.iter_mut().find(|(key, _)| key.as_str() == Some(name)).map(|(_, value)| value)
-        }
-        _ => None,
-    };
-    member.map(std::mem::take).unwrap_or_default()
-}
-
 /// # Errors
 /// A bad record, if the member is missing or not a text.
 pub fn text_of<'a>(part: &'a Value, name: &str) -> Result<&'a str, Failure> {

@@ -31,18 +31,18 @@ impl Change for CopyValue {
         if data.value.is_null() {
             return Ok(());
         }
-        let copy = data.value.get_without_default(&self.source).cloned().unwrap_or_default();
         let Some(old) = data.schema.clone() else {
+            let copy = data.value.get(&self.source).cloned().unwrap_or_default();
             let mut map = HashedMap::copy_of(maps::take(&mut data.value, PURPOSE)?);
             *map.entry(&self.target) = copy;
             data.value = map.into_value();
             return Ok(());
         };
-        let mut values = structs::copied(structs::take(&mut data.value, &old, PURPOSE)?, false)?;
-        values.push(copy);
+        let mut values = structs::copied_with_nulls(structs::take(&mut data.value, &old, PURPOSE)?)?;
+        let position = structs::index_of(&old, &self.source)?;
+        values.push(values[position].clone());
         let schema = self.schemas.get_or_derive(&old, || {
-            let source = &old.fields()[structs::index_of(&old, &self.source)?];
-            structs::extended(&old, [Field::new(self.target.clone(), source.schema.clone())])
+            structs::extended(&old, [Field::new(self.target.clone(), old.fields()[position].schema.clone())])
         })?;
         *data = structs::data(schema, values);
         Ok(())

@@ -6,9 +6,7 @@ use klamm_connect_api::{
     Type, Value, Verdict, Warnings,
 };
 
-use super::change::{
-    CHANGE, DELETE, INSERT, OPERATION, SOURCE, TIME, UPDATE, map_with_change, take_member, text_of,
-};
+use super::change::{CHANGE, DELETE, INSERT, OPERATION, SOURCE, TIME, UPDATE, map_with_change, text_of};
 use crate::common::{Made, maps, structs};
 
 const TARGET_PATTERN: Setting = Setting::string("cdc.target.pattern")
@@ -69,7 +67,7 @@ impl Transform for DebeziumTransform {
             "d" => DELETE,
             _ => INSERT,
         };
-        match take_member(event, if operation == DELETE { "before" } else { "after" }) {
+        match event.take_field(if operation == DELETE { "before" } else { "after" }) {
             Value::Struct(row) if has_schema => {
                 let change = self.change(operation, event, origin)?;
                 self.set_struct(record, row, change)?;
@@ -118,7 +116,7 @@ impl DebeziumTransform {
         for (field, member) in schemas.change.fields().iter().zip(&members) {
             structs::check(field, member)?;
         }
-        let mut values = structs::copied(row, false)?;
+        let mut values = structs::copied_with_nulls(row)?;
         values.push(Struct::new(schemas.change.clone(), members).into());
         record.value = structs::data(&schemas.row_with_change, values);
         Ok(())

@@ -2,7 +2,7 @@
 
 use klamm_connect_api::{Failure, Origin, Record, SchemaAndValue, Settings, Transform, Value, Verdict};
 
-use super::change::{DELETE, INSERT, OPERATION, SOURCE, TIME, UPDATE, map_with_change, take_member, text_of};
+use super::change::{DELETE, INSERT, OPERATION, SOURCE, TIME, UPDATE, map_with_change, text_of};
 use crate::common::{Made, maps};
 
 struct DmsTransform;
@@ -23,7 +23,7 @@ impl Transform for DmsTransform {
             other => return Err(maps::no_map(other, "DMS transform")),
         }
         // Messages about tables have no data.
-        let Value::Map(row) = take_member(message, "data") else { return Ok(Verdict::Drop) };
+        let Value::Map(row) = message.take_field("data") else { return Ok(Verdict::Drop) };
         let Some(metadata @ Value::Map(_)) = message.get("metadata") else { return Ok(Verdict::Drop) };
         let operation = match text_of(metadata, "operation")? {
             "update" => UPDATE,

@@ -79,7 +79,7 @@ impl KafkaMetadata {
         old: &Schema,
         added: Vec<Value>,
     ) -> Result<(), Failure> {
-        let mut values = structs::copied(structs::take(&mut data.value, old, PURPOSE)?, false)?;
+        let mut values = structs::copied_with_nulls(structs::take(&mut data.value, old, PURPOSE)?)?;
         let fields = match &self.nest {
             Some(nest) => {
                 values.push(Struct::new(nest.schema.clone(), added).into());

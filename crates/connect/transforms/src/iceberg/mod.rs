@@ -1,4 +1,4 @@
-//! The transforms that come with Apache Iceberg's sink. A null field stays null in all of them.
+//! The transforms that come with Apache Iceberg's sink. An optional field that is null stays so in all of them.
 //!
 //! - [`debezium`], [`dms`]: turn a change event into its row; `change`: the field `_cdc` that both add
 //! - [`metadata`]: adds the place of a record in Kafka; [`copy`]: adds a copy of a field

@@ -31,6 +31,7 @@ impl Difference<'_> {
             "Flatten" => self.accepts_big_integer(),
             "MaskField" => self.passes_tombstone(),
             "ExtractNewRecordState" => self.keeps_null_when_dropping_fields(),
+            "CopyValue" | "DebeziumTransform" | "KafkaMetadataTransform" => self.keeps_null(),
             _ => false,
         }
     }
@@ -89,6 +90,15 @@ impl Difference<'_> {
         let (_, record) = Words::new(self.input).record();
         let part = if self.case.contains("$Key") { record.key } else { record.value };
         self.java == "refused" && part.value.is_null()
+    }
+
+    /// Iceberg's transforms replace each null by its default, and fail if that is a struct.
+    fn keeps_null(&self) -> bool {
+        let is_struct_with_default = |word: &str| word.starts_with("STRUCT,?") && word.ends_with(",=");
+        match self.java {
+            "refused" => self.input.split(' ').any(is_struct_with_default),
+            _ => self.differs_only_in(|_, klamm| klamm == "_"),
+        }
     }
 
     /// Debezium ignores `replace.null.with.default=false` when it drops fields.

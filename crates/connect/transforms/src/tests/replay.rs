@@ -38,6 +38,7 @@ pub fn instance(line: &str) -> Result<Instance, String> {
         "io.debezium.transforms.",
         "io.debezium.connector.mysql.transforms.",
         "io.confluent.connect.transforms.",
+        "org.apache.iceberg.connect.transforms.",
     ];
     let class = packages.iter().find_map(|package| plugins.get(&format!("{package}{name}"))).expect(name);
     let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
@@ -132,23 +133,23 @@ fn replay(cases: &str) -> usize {
 
 pub const RECORDED: &str = include_str!("recorded.txt");
 const RECORDED_OUTBOX: &str = include_str!("recorded-outbox.txt");
+const RECORDED_ICEBERG: &str = include_str!("recorded-iceberg.txt");
 
 #[test]
 fn results_equal_those_recorded_from_java() {
     assert!(replay(RECORDED) > 500);
     assert!(replay(RECORDED_OUTBOX) > 100);
+    assert!(replay(RECORDED_ICEBERG) > 100);
 }
 
 #[test]
 fn every_class_has_recorded_cases() {
     for class in crate::register(Plugins::default()).classes() {
         let (_, name) = class.name.split_once("transforms.").unwrap();
-        let is_recorded =
-            [RECORDED, RECORDED_OUTBOX].iter().any(|cases| cases.contains(&format!("\nvalid {name}")));
+        let sets = [RECORDED, RECORDED_OUTBOX, RECORDED_ICEBERG];
+        let is_recorded = sets.iter().any(|cases| cases.contains(&format!("\nvalid {name}")));
         let lacks_original = class.name.starts_with("io.confluent.") || name == "UnwrapFromEnvelope";
-        // Iceberg's transforms have hand-written cases, in `iceberg_classes.rs` of `klamm-connect`.
-        let is_of_iceberg = class.name.starts_with("org.apache.iceberg.");
-        assert!(is_recorded || lacks_original || is_of_iceberg, "{name}");
+        assert!(is_recorded || lacks_original, "{name}");
     }
 }
 
