@@ -174,7 +174,7 @@ const BEFORE_SUITES: &[Step] = &[
         meaning: "planted bugs are found by the tests",
         group: Group::Slow,
         needs: &[],
-        seconds: 1500,
+        seconds: 1900,
         run: Run::Alone(&["xtask", "planted"]),
     },
     Step {

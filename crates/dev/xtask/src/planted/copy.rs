@@ -50,7 +50,11 @@ impl Copy {
         cargo.args(["--message-format=json-render-diagnostics", "--target-dir"]).arg(&self.target);
         let folders: BTreeSet<&PathBuf> = plants.iter().map(|plant| &plant.target.folder).collect();
         for folder in folders {
-            cargo.args(["--package", &repo.package_name(folder)]);
+            let package = repo.package_name(folder);
+            cargo.args(["--package", &package]);
+            if package == "klamm-connect-iceberg" {
+                cargo.args(["--features", "klamm-connect-iceberg/tables"]);
+            }
         }
         // Bugs leave variables unused and code unreachable.
         cargo.env("RUSTFLAGS", "--cap-lints=allow");
@@ -66,7 +70,7 @@ impl Copy {
         let message: Value = serde_json::from_str(message).ok()?;
         let file = message["executable"].as_str()?.into();
         let has_unit_tests = message["target"]["kind"][0] == "lib";
-        if !has_unit_tests && message["target"]["name"] != "it" {
+        if !has_unit_tests && !message["target"]["src_path"].as_str()?.ends_with("tests/it/main.rs") {
             return None;
         }
         let folder = Path::new(message["manifest_path"].as_str()?).parent()?;

@@ -1,6 +1,7 @@
 //! Reads the rows of a Parquet file, one row group at a time.
 
 use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use futures::{StreamExt, TryStreamExt, stream};
@@ -10,6 +11,7 @@ use parquet::DecodeResult;
 use parquet::arrow::ProjectionMask;
 use parquet::arrow::arrow_reader::{ArrowReaderOptions, RowSelection};
 use parquet::arrow::push_decoder::{ParquetPushDecoder, ParquetPushDecoderBuilder};
+use parquet::errors::ParquetError;
 use parquet::file::metadata::{PageIndexPolicy, ParquetMetaData, ParquetMetaDataPushDecoder};
 use roaring::RoaringTreemap;
 
@@ -35,6 +37,12 @@ impl Input<'_> {
         Failure::fatal(format!("cannot read {} as a Parquet file of its table: {error}", self.path))
     }
 
+    /// Calls the library, which panics at some damage. Maintenance would then stop the task again after each restart.
+    fn parse<T>(&self, call: impl FnOnce() -> Result<T, ParquetError>) -> Result<T, Failure> {
+        let result = catch_unwind(AssertUnwindSafe(call)).map_err(|_| self.damaged("it is damaged"))?;
+        result.map_err(|error| self.damaged(error))
+    }
+
     async fn read(&self, ranges: &[Range<u64>]) -> Result<Vec<Bytes>, Failure> {
         let read = async |range: &Range<u64>| {
             let in_tail = range.start.checked_sub(self.tail_start).and_then(|start| {
@@ -49,13 +57,13 @@ impl Input<'_> {
     }
 
     async fn metadata(&self, len: u64) -> Result<ParquetMetaData, Failure> {
-        let decoder = ParquetMetaDataPushDecoder::try_new(len).map_err(|error| self.damaged(error))?;
+        let decoder = self.parse(|| ParquetMetaDataPushDecoder::try_new(len))?;
         let mut decoder = decoder.with_page_index_policy(PageIndexPolicy::Skip);
         loop {
-            match decoder.try_decode().map_err(|error| self.damaged(error))? {
+            match self.parse(|| decoder.try_decode())? {
                 DecodeResult::NeedsData(ranges) => {
                     let parts = self.read(&ranges).await?;
-                    decoder.push_ranges(ranges, parts).map_err(|error| self.damaged(error))?;
+                    self.parse(|| decoder.push_ranges(ranges, parts))?;
                 }
                 DecodeResult::Data(metadata) => return Ok(metadata),
                 DecodeResult::Finished => return Err(self.damaged("it has no footer")),
@@ -103,8 +111,8 @@ impl<'a> Reader<'a> {
         let metadata = Arc::new(input.metadata(len).await?);
         // The types are then the same for all writers.
         let options = ArrowReaderOptions::new().with_skip_arrow_metadata(true);
-        let builder = ParquetPushDecoderBuilder::try_new_decoder_with_options(metadata.clone(), options);
-        let builder = builder.map_err(|error| input.damaged(error))?;
+        let builder = input
+            .parse(|| ParquetPushDecoderBuilder::try_new_decoder_with_options(metadata.clone(), options))?;
         let stored = builder.schema().fields().iter().enumerate();
         let wanted = stored.filter(|(_, stored)| fields.iter().any(|field| fallbacks.matches(stored, field)));
         let mask = ProjectionMask::roots(builder.parquet_schema(), wanted.map(|(position, _)| position));
@@ -120,7 +128,7 @@ impl<'a> Reader<'a> {
             }
             None => Box::new(0..),
         };
-        let decoder = builder.build().map_err(|error| input.damaged(error))?;
+        let decoder = input.parse(|| builder.build())?;
         Ok(Reader { input, fields, fallbacks, decoder, batch: None, positions, row: Vec::new() })
     }
 
@@ -149,10 +157,10 @@ impl<'a> Reader<'a> {
         tokio::task::yield_now().await;
         let input = &self.input;
         loop {
-            match self.decoder.try_decode().map_err(|error| input.damaged(error))? {
+            match input.parse(|| self.decoder.try_decode())? {
                 DecodeResult::NeedsData(ranges) => {
                     let parts = input.read(&ranges).await?;
-                    self.decoder.push_ranges(ranges, parts).map_err(|error| input.damaged(error))?;
+                    input.parse(|| self.decoder.push_ranges(ranges, parts))?;
                 }
                 DecodeResult::Data(batch) => {
                     let stored = batch.schema_ref().fields();

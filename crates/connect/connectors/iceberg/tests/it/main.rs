@@ -6,5 +6,6 @@ mod exactly_once;
 mod harness;
 mod logins;
 mod maintenance;
+mod mutated;
 mod types;
 mod upserts;
