@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use klamm_connect_api::Value;
 use klamm_connect_api::data::in_hash_order;
@@ -25,7 +26,7 @@ pub(super) struct Layout {
     /// The names as the text has them, one after the other and with their quotation marks.
     names: Vec<u8>,
     /// The different keys, in their order in the map.
-    pub keys: Vec<Value>,
+    pub keys: Vec<Arc<str>>,
     /// For each member of the object, the position of its key.
     pub positions: Vec<usize>,
 }
@@ -52,9 +53,9 @@ impl Layout {
     fn new(object: Node<'_>) -> Layout {
         let texts: Vec<_> = object.members().map(|(name, _)| name.text().unwrap_or_default()).collect();
         let entries = in_hash_order(texts.iter().map(|text| (Value::from(&**text), Value::Null)).collect());
-        let keys: Vec<Value> = entries.into_iter().map(|(key, _)| key).collect();
-        let by_text: HashMap<_, usize> = keys.iter().map(Value::as_str).zip(0..).collect();
-        let positions = texts.iter().map(|text| by_text[&Some(&**text)]).collect();
+        let keys: Vec<Arc<str>> = entries.iter().filter_map(|(key, _)| key.as_str()).map(Arc::from).collect();
+        let by_text: HashMap<&str, usize> = keys.iter().map(Arc::as_ref).zip(0..).collect();
+        let positions = texts.iter().map(|text| by_text[&**text]).collect();
         let names = object.members().flat_map(|(name, _)| name.source()).copied().collect();
         Layout { names, keys, positions }
     }

@@ -8,12 +8,14 @@ use super::node::Node;
 use super::scalars::{float, integer};
 use super::tokens::{Kind, Tokens};
 
-type Read = Result<Value, Failure>;
-type ReadObject = fn(Node<'_>) -> Read;
+/// The functions here write into the place of their result, because the copies of returned values take much time.
+type Read = Result<(), Failure>;
+type ReadObject = fn(Node<'_>, &mut Value) -> Read;
 
 /// Reads a value as `JsonConverter` does, whose maps have the order of Java's `HashMap`.
-pub(crate) fn schemaless(node: Node<'_>) -> Read {
-    value(node, hashed_object)
+pub(crate) fn schemaless(node: Node<'_>) -> Result<Value, Failure> {
+    let mut result = Value::Null;
+    value(node, hashed_object, &mut result).map(|()| result)
 }
 
 /// Reads the JSON value at the beginning of a text. Maps have the order of the text.
@@ -24,55 +26,57 @@ pub fn read_in_order(text: &str) -> Result<Value, Failure> {
     let bytes = text.as_bytes();
     let mut tokens = Tokens::default();
     let root = Node { bytes, tokens: tokens.scan(bytes, None)? };
-    value(root, ordered_object)
+    let mut result = Value::Null;
+    value(root, ordered_object, &mut result).map(|()| result)
 }
 
-fn value(node: Node<'_>, read_object: ReadObject) -> Read {
+fn value(node: Node<'_>, read_object: ReadObject, place: &mut Value) -> Read {
     match node.kind() {
-        Kind::Array => array(node, read_object),
-        Kind::Object => read_object(node),
-        _ => scalar(node),
+        Kind::Array => array(node, read_object, place),
+        Kind::Object => read_object(node, place),
+        _ => scalar(node, place),
     }
 }
 
-fn array(node: Node<'_>, read_object: ReadObject) -> Read {
+fn scalar(node: Node<'_>, place: &mut Value) -> Read {
+    match node.kind() {
+        Kind::True | Kind::False => *place = Value::Boolean(node.kind() == Kind::True),
+        Kind::Integer => match integer(node) {
+            Ok(number) => *place = Value::Int64(number),
+            Err(failure) => *place = Value::Decimal(node.decimal().ok_or(failure)?),
+        },
+        Kind::Fraction => *place = Value::Float64(float(node)?),
+        _ => *place = node.text().map_or(Value::Null, |text| Value::from(&*text)),
+    }
+    Ok(())
+}
+
+fn array(node: Node<'_>, read_object: ReadObject, place: &mut Value) -> Read {
     let mut values = Vec::with_capacity(node.children().count());
     for child in node.children() {
-        values.push(value(child, read_object)?);
+        value(child, read_object, values.push_mut(Value::Null))?;
     }
-    Ok(Value::Array(values))
+    *place = Value::Array(values);
+    Ok(())
 }
 
-fn hashed_object(node: Node<'_>) -> Read {
+fn hashed_object(node: Node<'_>, place: &mut Value) -> Read {
     let layout = Layout::of(node);
-    let mut entries: Vec<_> = layout.keys.iter().map(|key| (key.clone(), Value::Null)).collect();
+    let mut entries: Vec<_> =
+        layout.keys.iter().map(|key| (Value::String(key.clone()), Value::Null)).collect();
     // Of members with the same name, the last one counts.
     for ((_, member), position) in node.members().zip(&layout.positions) {
-        entries[*position].1 = value(member, hashed_object)?;
+        value(member, hashed_object, &mut entries[*position].1)?;
     }
-    Ok(Value::Map(entries))
+    *place = Value::Map(entries);
+    Ok(())
 }
 
-fn ordered_object(node: Node<'_>) -> Read {
+fn ordered_object(node: Node<'_>, place: &mut Value) -> Read {
     let mut entries = Vec::new();
     for (name, member) in node.unique_members() {
-        entries.push((Value::from(&*name), value(member, ordered_object)?));
+        value(member, ordered_object, &mut entries.push_mut((Value::from(&*name), Value::Null)).1)?;
     }
-    Ok(Value::Map(entries))
-}
-
-fn scalar(node: Node<'_>) -> Read {
-    match node.kind() {
-        Kind::True | Kind::False => Ok(Value::Boolean(node.kind() == Kind::True)),
-        Kind::Integer => match integer(node) {
-            Ok(number) => Ok(Value::Int64(number)),
-            Err(failure) => node.decimal().map(Value::Decimal).ok_or(failure),
-        },
-        Kind::Fraction => float(node).map(Value::Float64),
-        _ => Ok(string(node)),
-    }
-}
-
-fn string(node: Node<'_>) -> Value {
-    node.text().map_or(Value::Null, |text| Value::from(&*text))
+    *place = Value::Map(entries);
+    Ok(())
 }

@@ -42,7 +42,7 @@ impl<'a> Cell<'a> {
     }
 
     /// Takes the first cell from bytes that [`Cell::write`] has made.
-    #[inline]
+    #[inline(always)]
     pub fn read(input: &mut &'a [u8]) -> Cell<'a> {
         match take(input) {
             [0] => Cell::Null,

@@ -143,12 +143,14 @@ impl Event {
         Some(Value::Map(entries))
     }
 
-    /// Lets the response of the broker go, for an event that is kept. A key of `ByteArrayConverter` is a slice of it too.
-    pub fn detach(&mut self) {
-        self.sink.origin = detached(&self.sink.origin);
-        if let Value::Bytes(bytes) = &mut self.sink.record.key.value {
+    /// A copy that lets the response of the broker go. A key of `ByteArrayConverter` is a slice of that too.
+    pub fn detached(&self) -> Event {
+        let mut copy = self.clone();
+        copy.sink.origin = detached(&self.sink.origin);
+        if let Value::Bytes(bytes) = &mut copy.sink.record.key.value {
             *bytes = Bytes::copy_from_slice(bytes);
         }
+        copy
     }
 
     /// The approximate memory that it takes.

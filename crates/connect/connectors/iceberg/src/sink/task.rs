@@ -115,18 +115,18 @@ impl IcebergSink {
         if let Err(failure) = self.route(&sink, names) {
             return Box::pin(reject(&self.lake, &sink.origin, failure)).await;
         }
-        let Some((last, others)) = names.split_last() else {
+        if names.is_empty() {
             self.note_unrouted(&sink, is_tombstone);
             return Ok(());
-        };
+        }
         let event = match Event::new(sink, topic, &self.lake.options) {
             Ok(event) => event,
             Err((origin, failure)) => return Box::pin(reject(&self.lake, &origin, failure)).await,
         };
-        for name in others {
-            Box::pin(self.write(name, event.clone())).await?;
+        for name in names {
+            self.write(name, &event).await?;
         }
-        self.write(last, event).await
+        Ok(())
     }
 
     fn note_unrouted(&mut self, sink: &SinkRecord, is_tombstone: bool) {
@@ -146,11 +146,13 @@ impl IcebergSink {
             .warn("route", format_args!("records of {topic} are left out, because they {reason}"));
     }
 
-    async fn write(&mut self, name: &TableName, event: Event) -> Result<(), Stop> {
-        if !self.writers.contains_key(name) {
+    async fn write(&mut self, name: &TableName, event: &Event) -> Result<(), Stop> {
+        let mut writer = self.writers.get_mut(name);
+        if writer.is_none() {
             Box::pin(self.open_writer(name)).await?;
+            writer = self.writers.get_mut(name);
         }
-        let Some(writer) = self.writers.get_mut(name) else {
+        let Some(writer) = writer else {
             let failure = Failure::bad_record(MISSING).context(format_args!("table {name}"));
             return Box::pin(reject(&self.lake, &event.sink.origin, failure)).await;
         };

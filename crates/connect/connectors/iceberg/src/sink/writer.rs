@@ -107,16 +107,16 @@ impl Writer {
 
     /// # Errors
     /// The task or the record's topic must stop. Only a failure with a record names the table.
-    pub async fn add(&mut self, mut event: Event) -> Result<(), Stop> {
+    pub async fn add(&mut self, event: &Event) -> Result<(), Stop> {
         if self.waiting.is_empty()
             && self.target.is_some()
-            && self.store(&event, self.lake.options.rows.evolves).await?
+            && self.store(event, self.lake.options.rows.evolves).await?
         {
             return Ok(());
         }
         // A schema has all that is needed to know, so there is no reason to wait for further records.
         let is_known = self.waiting.is_empty() && schema_of(&event.sink.record.value).is_some();
-        event.detach();
+        let event = event.detached();
         self.waiting_bytes += event.bytes();
         self.waiting.push(event);
         if is_known { Box::pin(self.resolve()).await } else { Ok(()) }
