@@ -117,13 +117,13 @@ fn a_merge_is_abandoned_if_one_of_its_rows_is_deleted_meanwhile() {
 fn merged_rows_keep_their_ids_and_get_the_current_columns() {
     with_lake(async |lake| {
         let mut task = lake.task(&[("iceberg.tables.auto-create-props.format-version", "3")]).await;
-        let value = |id: i64| json!({"id": id, "all": [{"a": id}], "in": if id < 5 { json!({"a": 1}) } else { json!({"b": "x"}) }});
-        for id in 0..10 {
-            task.commit(records(id, &[value(id)])).await.unwrap();
+        let value = |id: i64| json!({"id": id, "all": [{"a": id}], "in": if id < 10 { json!({"a": 1}) } else { json!({"b": "x"}) }});
+        for id in (0..20).step_by(2) {
+            task.commit(records(id, &[value(id), value(id + 1)])).await.unwrap();
         }
         let before = lake.read(TABLE, None, Some(&["id", "_row_id"])).await;
         lake.task(&[MAINTAINS]).await.maintain().await;
-        assert_eq!((lake.files().await.len(), lake.rows().await), (1, (0..10).map(value).collect()));
+        assert_eq!((lake.files().await.len(), lake.rows().await), (1, (0..20).map(value).collect()));
         assert_eq!(lake.read(TABLE, None, Some(&["id", "_row_id"])).await, before);
         assert_eq!(before[9]["_row_id"], 9);
     });
