@@ -5,25 +5,33 @@ from page_text import Page, block, expect, output, plain, table
 
 # In the long form of the help, empty lines separate the options.
 GLOBAL_OPTIONS = r"\n\nGlobal options:\n((?:  .*\n+)*  .*)"
+# The headings of a page list the subcommands, and each command has --help.
+REPEATED = [r"\n\nCommands:(?:\n  .*)+", r"\n+  -h, --help(?: +|\n +)Print help.*", r"\n\nOptions:(?=\n\n\S|$)"]
 # The first has no help of its own, and the second belongs to Kafka's tools.
 WITHOUT_PAGE = {"help", "kafka-run-class"}
 
 
-def subcommands(help_text: str) -> list[str]:
+def subcommands(help_text: str) -> list[tuple[str, str]]:
+    """The names, each with its aliases."""
     section = help_text.partition("\nCommands:\n")[2].partition("\n\n")[0]
-    return [name for name in re.findall(r"(?m)^  (\S+)", section) if name != "help"]
+    found = re.findall(r"(?m)^  (\S+).*?(?:\[alias(?:es)?: (.*)\])?$", section)
+    return [(name, aliases) for name, aliases in found if name != "help"]
 
 
-def describe(command: list[str], level: int = 1) -> Page:
+def describe(command: list[str], level: int = 1, aliases: str = "") -> Page:
     """The heading, summary and help of a command, followed by those of its subcommands."""
     help_text = output(*command, "--help")
     summary, _, details = help_text.partition("\n\n")
-    page = [f"{'#' * level} {' '.join(command)}", plain(summary.removesuffix(".")) + "."]
-    page.append(block(re.sub(GLOBAL_OPTIONS, "", details)))
+    summary = plain(summary.removesuffix(".")) + (f". Alias: `{aliases}`." if aliases else ".")
+    page = [f"{'#' * level} {' '.join(command)}", summary]
+    shown = details
+    for pattern in GLOBAL_OPTIONS, *REPEATED:
+        shown = re.sub(pattern, "", shown)
+    page.append(block(shown))
     if level == 1 and re.search(GLOBAL_OPTIONS, details):
         page.append("You can also use the [global options](../commands.md#global-options).")
-    for name in subcommands(help_text):
-        page += describe([*command, name], level + 1)
+    for name, its_aliases in subcommands(help_text):
+        page += describe([*command, name], level + 1, its_aliases)
     return page
 
 
@@ -41,7 +49,7 @@ def pages() -> dict[str, Page]:
     tools = expect(r"klamm kafka-\.\.\..*\n((?: {4,}.*\n)+)", overview)[1].replace(",", " ").split()
     result["commands.md"] = [
         "# Commands",
-        ("These pages show what each command prints with `--help`. For worked examples, read "
+        ("These pages have each command's `--help`. For worked examples, read "
          "[Command line](../guides/command-line.md). Without a command, `klamm` runs `klamm dev`."),
         table(["Command", "Purpose"], rows),
         "## Global options",
