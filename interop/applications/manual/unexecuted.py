@@ -10,8 +10,8 @@ import subprocess
 from page import Block
 from transcript import syntax_error
 
-OTHER_LANGUAGES = {"console", "go", "haproxy", "java", "js", "nginx", "properties", "python", "rust", "sql", "text", "toml",
-                   "yaml"}
+OTHER_LANGUAGES = {"console", "csharp", "go", "haproxy", "java", "js", "nginx", "properties", "python", "rust", "sql", "text",
+                   "toml", "yaml"}
 PROGRAMS = {"klamm": "KLAMM_BIN", "klamm-connect": "KLAMM_CONNECT_BIN"}
 CALL = re.compile(r"(?:^|[|;&(]|\bsudo(?: -u \w+)?) *(?:\w+=\S* +)*(klamm|klamm-connect) ([^|;&#)\n]*)", re.MULTILINE)
 OPTION = re.compile(r"(?<![\w=-])--[a-z][\w.-]*\w")
