@@ -2,7 +2,7 @@
 
 use klamm_connect_api::plugin::Factory;
 use klamm_connect_api::plugin::erased::Direction;
-use klamm_connect_api::settings::{Kind, Support};
+use klamm_connect_api::settings::{Kind, Rule, Support};
 use klamm_connect_api::{Plugins, Setting};
 use klamm_connect_runtime::find_class;
 
@@ -42,7 +42,10 @@ fn described(setting: &Setting) -> String {
         Some(default) => format!(", default {default}"),
     };
     let support = match setting.support {
-        Support::Full => String::new(),
+        Support::Full => match setting.rule {
+            Rule::OneOf(values) | Rule::OneOfAnyCase(values) => format!("Values: {}.", values.join(", ")),
+            _ => String::new(),
+        },
         Support::NoEffect(reason) => format!("No effect: {reason}."),
         Support::Only(values) => format!("Supported: {}.", values.join(", ")),
         Support::DefaultOnly => "Must not be changed.".to_owned(),
