@@ -20,7 +20,7 @@ need_venv site-python "$here/requirements.txt"
 book=$(mktemp -d)
 trap 'rm -rf "$book"' EXIT
 
-cp "$here"/{book.toml,manual.css,copy.js} "$book"
+cp "$here"/{book.toml,manual.css,copy.js,tables.js} "$book"
 mkdir "$book/theme"
 cp "$repo/crates/services/console/web/favicon.svg" "$book/theme/favicon.svg"
 "$INTEROP_WORK/site-python/bin/python" "$here/stage.py" "$book/src"

@@ -1,7 +1,7 @@
 //! The table as Markdown, for the manual.
 
 use crate::table;
-use klamm_config::definition::{Definition, Refusal, Status};
+use klamm_config::definition::{Default, Definition, Refusal, Status};
 use klamm_config::table::Table;
 use std::fmt::Write;
 
@@ -17,41 +17,22 @@ fn resources() -> [(&'static str, &'static Table); 4] {
     ]
 }
 
-/// The properties by status: a line of counts per resource, the partly working and the refused ones with their
-/// reasons, and those without an effect. Internal properties are left out.
+/// For each resource, the refused properties with their reasons, and those without an effect. Internal properties are left
+/// out.
 pub fn settings_by_status() -> String {
     let mut text = String::new();
     for (resource, rows) in resources() {
         let of = |wanted: fn(&Definition) -> bool| -> Vec<&'static Definition> {
             rows.values().copied().filter(|row| !row.internal && wanted(row)).collect()
         };
-        let works = of(|row| matches!(row.status, Status::Works | Status::Partly(_)));
-        let partly = of(|row| matches!(row.status, Status::Partly(_)));
-        let refused = of(|row| matches!(row.status, Status::Refused(_)));
+        write_refused(&mut text, &of(|row| matches!(row.status, Status::Refused(_))));
         let idle = of(|row| row.status == Status::NoEffectYet);
-        let total = works.len() + refused.len() + idle.len();
-        let works = works.len();
-        let _ = writeln!(text, "### {resource}\n\n{works} of {total} settings have an effect.\n");
-        write_reasons(&mut text, "These work only in part:", &partly);
-        write_refused(&mut text, &refused);
         if !idle.is_empty() {
             let names: Vec<String> = idle.iter().map(|row| format!("`{}`", row.name)).collect();
-            let _ = writeln!(text, "These have no effect: {}.\n", names.join(", "));
+            let _ = writeln!(text, "{resource} settings without effect: {}.\n", names.join(", "));
         }
     }
     text
-}
-
-fn write_reasons(text: &mut String, title: &str, rows: &[&Definition]) {
-    if rows.is_empty() {
-        return;
-    }
-    let _ = writeln!(text, "{title}\n");
-    for row in rows {
-        let Status::Partly(reason) = row.status else { continue };
-        let _ = writeln!(text, "- `{}`: {reason}", row.name);
-    }
-    text.push('\n');
 }
 
 fn write_refused(text: &mut String, rows: &[&Definition]) {
@@ -97,7 +78,7 @@ const SECTIONS: [(&str, &[&str]); 12] = [
     ("Other settings", &[""]),
 ];
 
-/// Tables of the properties that work, with default and description.
+/// The properties that work. Each has a heading, so that links and the site's search lead straight to it.
 pub fn working_settings() -> String {
     let mut text = String::new();
     for (resource, rows) in resources() {
@@ -105,7 +86,7 @@ pub fn working_settings() -> String {
         let mut rows = Vec::from_iter(rows.values().copied().filter(|row| is_working(row) && !row.internal));
         let _ = writeln!(text, "## {resource} settings\n");
         if resource != BROKER {
-            write_table(&mut text, &rows);
+            write_entries(&mut text, "###", &rows);
             continue;
         }
         for (title, beginnings) in SECTIONS {
@@ -113,21 +94,31 @@ pub fn working_settings() -> String {
             let section =
                 Vec::from_iter(rows.extract_if(.., |row| fits(row.name.trim_start_matches("klamm."))));
             let _ = writeln!(text, "### {title}\n");
-            write_table(&mut text, &section);
+            write_entries(&mut text, "####", &section);
         }
     }
     text
 }
 
-fn write_table(text: &mut String, rows: &[&Definition]) {
-    let lines: Vec<String> = rows.iter().map(|row| line_of(row)).collect();
-    let _ = writeln!(text, "| Setting | Default | Description |\n|---|---|---|\n{}\n", lines.join("\n"));
+/// `level` is the mark of the headings.
+fn write_entries(text: &mut String, level: &str, rows: &[&Definition]) {
+    for row in rows {
+        let _ = write!(text, "{level} `{}`\n\n{}", row.name, row.doc);
+        if let Status::Partly(reason) = row.status {
+            let _ = write!(text, " It works only in part: {reason}.");
+        }
+        let kind = row.kind.java_name().to_lowercase();
+        let _ = writeln!(text, "\n\n*{kind}, {}*\n", default_of(row));
+    }
 }
 
-fn line_of(row: &Definition) -> String {
-    let default = row.default_text().map_or_else(|| "-".to_string(), |text| format!("`{text}`"));
-    let default = if default == "``" { "empty".to_string() } else { default };
-    format!("| `{}` | {default} | {} |", row.name, row.doc)
+fn default_of(row: &Definition) -> String {
+    match row.default_text() {
+        _ if row.default == Default::Required => "required".to_owned(),
+        None => "no default".to_owned(),
+        Some(text) if text.is_empty() => "empty by default".to_owned(),
+        Some(text) => format!("default `{text}`"),
+    }
 }
 
 #[cfg(test)]
@@ -140,6 +131,8 @@ mod tests {
         assert!(text.contains("| `create.topic.policy.class.name` | "), "{text}");
         assert!(text.contains("`num.io.threads`"), "{text}");
         assert!(!text.contains("`num.partitions`"), "works, so is in no list: {text}");
-        assert!(working_settings().contains("| `num.partitions` | `1` | Number of partitions"));
+        let working = working_settings();
+        let (_, entry) = working.split_once("#### `num.partitions`\n\nNumber of partitions").unwrap();
+        assert_eq!(entry.lines().nth(2), Some("*int, default `1`*"));
     }
 }
