@@ -14,7 +14,7 @@ if [[ ${1:-} == --lint ]]; then
   cd "$repo"
   failed=0
   "$CONSOLE_PACKAGES/node_modules/.bin/tsc" -p interop/operations/console || failed=1
-  "$CONSOLE_PACKAGES/node_modules/.bin/oxlint" -c interop/operations/console/oxlint.json crates/services/console/web interop/operations/console packaging/site || failed=1
+  "$CONSOLE_PACKAGES/node_modules/.bin/oxlint" -c interop/operations/console/oxlint.json crates/services/console/web interop/operations/console interop/applications/site packaging/site || failed=1
   exit $failed
 fi
 

@@ -70,6 +70,14 @@ pub const STEPS: &[Step] = &[
         run: Run::Suite { folder: "operations/console", arguments: &[], variables: &[] },
     },
     Step {
+        name: "site",
+        meaning: "the manual's tables fit a window, and its search finds settings first",
+        group: Group::Connect,
+        needs: &[Need::Node, Need::Chromium, Need::Python],
+        seconds: 60,
+        run: Run::Suite { folder: "applications/site", arguments: &[], variables: &[] },
+    },
+    Step {
         name: "cli",
         meaning: "command line tools print what Kafka's print",
         group: Group::Storage,
