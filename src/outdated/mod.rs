@@ -3,8 +3,10 @@
 //! A command fails as it does in Kafka 4, with the same exit code and output. The advice follows on standard error, where
 //! a long usage text does not push it off the screen.
 //!
-//! - `scripts`: removed scripts and Java classes; `options`: removed options; `files`: properties files
+//! - `scripts`: removed scripts and Java classes; `options`: removed options
+//! - `classes`: the classes in options; `files`: properties files
 
+mod classes;
 mod files;
 mod options;
 pub mod scripts;
@@ -19,6 +21,7 @@ use crate::fault::CommandFault;
 /// Gives advice after one of Kafka's tools has failed.
 pub fn explain_tool(name: &str, arguments: &[String]) {
     print(options::advice(name, arguments));
+    print(classes::advice(arguments));
     if name == "kafka-storage" {
         for file in arguments.iter().map(|word| Path::new(word.strip_prefix("--config=").unwrap_or(word))) {
             print(files::moved(file));

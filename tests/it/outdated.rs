@@ -34,6 +34,14 @@ fn removed_scripts_classes_and_options_name_their_successors() {
         ("kafka-verifiable-producer.sh --broker-list b", "--bootstrap-server instead of --broker-list"),
         ("kafka-console-consumer.sh --new-consumer --whitelist t", "--include instead of --whitelist"),
         ("kafka-consumer-groups.sh --new-consumer", "leave out --new-consumer"),
+        (
+            "kafka-console-consumer.sh --formatter kafka.tools.DefaultMessageFormatter",
+            "is org.apache.kafka.tools.consumer.DefaultMessageFormatter",
+        ),
+        (
+            "kafka-console-consumer.sh --formatter=kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter",
+            "is org.apache.kafka.tools.consumer.OffsetsMessageFormatter",
+        ),
     ] {
         let words: Vec<&str> = line.split(' ').collect();
         let advice = advice(tree.path(), words[0], &words[1..]);
