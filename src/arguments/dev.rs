@@ -59,8 +59,8 @@ pub struct DevArguments {
     /// Stop when the process that has started this one ends; logs go to N.log
     #[arg(long)]
     pub exit_with_parent: bool,
-    /// For tests: --json --exit-with-parent, settings that avoid waiting, and
-    /// --port 0 --ephemeral unless a port or a directory is given
+    /// For tests: --json --exit-with-parent, settings that avoid waiting, a free
+    /// port for each that is not given, and --ephemeral without a directory
     #[arg(long, verbatim_doc_comment)]
     pub test: bool,
     /// Setting as in server.properties; may be repeated
@@ -75,6 +75,11 @@ impl DevArguments {
         self.exit_with_parent |= self.test;
         self.ephemeral |= self.test && self.dir.is_none();
         self
+    }
+
+    /// Whether services without a given port try their usual ones. Tests that start together would compete for these.
+    pub fn tries_usual_ports(&self) -> bool {
+        self.port != 0 && !self.test
     }
 
     /// Whether the nodes run as child processes.

@@ -14,7 +14,7 @@ pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     match (arguments.console, index) {
         (Some(ServicePort::Off), _) => None,
         (Some(ServicePort::Given(port)), 0) => Some(port),
-        (None, 0) if arguments.port != 0 && !may_be_given(arguments, USUAL_PORT) && is_free() => {
+        (None, 0) if arguments.tries_usual_ports() && !may_be_given(arguments, USUAL_PORT) && is_free() => {
             Some(USUAL_PORT)
         }
         _ => Some(0),

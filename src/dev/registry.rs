@@ -15,7 +15,7 @@ pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
         Some(ServicePort::Off) => None,
         Some(ServicePort::Given(0)) => Some(0),
         Some(ServicePort::Given(port)) => Some(port.saturating_add(index)),
-        None if arguments.port != 0 && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
+        None if arguments.tries_usual_ports() && is_free(USUAL_PORT + index) => Some(USUAL_PORT + index),
         None => Some(0),
     }
 }

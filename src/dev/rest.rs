@@ -15,7 +15,9 @@ pub fn port(arguments: &DevArguments, index: u16) -> Option<u16> {
     match (arguments.rest, index) {
         (Some(ServicePort::Off), _) => None,
         (Some(ServicePort::Given(port @ 1..)), _) => Some(port.saturating_add(index)),
-        (None, 0) if arguments.port != 0 && !has_other_use(arguments) && is_free() => Some(USUAL_PORT),
+        (None, 0) if arguments.tries_usual_ports() && !has_other_use(arguments) && is_free() => {
+            Some(USUAL_PORT)
+        }
         _ => Some(0),
     }
 }

@@ -30,6 +30,15 @@ fn every_address_works_as_soon_as_it_is_printed() {
 }
 
 #[test]
+fn a_test_with_a_given_port_leaves_the_usual_ports_of_services_alone() {
+    let reserved = klamm_server::listener::reserve(0).expect("a free port");
+    let dev = TestCluster::start(&["--port", &reserved.port.to_string()]);
+    for (name, usual) in [("console_url", ":8080"), ("registry_url", ":8081"), ("rest_url", ":8082")] {
+        assert!(!dev.field(name).ends_with(usual), "{name}");
+    }
+}
+
+#[test]
 fn variables_for_other_programs_do_not_reach_a_test() {
     let mut command = klamm();
     command.args(["dev", "--test", "--secure", "--rest-port", "off"]).env("KAFKA_NODE_ID", "none");
