@@ -3,7 +3,9 @@
 //! - `storage`: the stores of a table; `options`: what its properties say about files
 //! - `writer`: rows as a Parquet file; `statistics`: what its manifest says about it
 //! - `reader`: the rows of a Parquet file; `vectors`: the deletion vectors of format version 3
+//! - `guard`: turns the panics of libraries at damaged files into errors
 
+mod guard;
 mod options;
 mod reader;
 mod statistics;
@@ -11,6 +13,7 @@ mod storage;
 pub mod vectors;
 mod writer;
 
+pub use guard::guarded;
 pub use options::FileOptions;
 pub use reader::{Reader, Selection};
 pub use storage::{REQUESTS_AT_ONCE, Scratch, Storage};

@@ -1,7 +1,6 @@
 //! Reads the rows of a Parquet file, one row group at a time.
 
 use std::ops::Range;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use futures::{StreamExt, TryStreamExt, stream};
@@ -15,6 +14,7 @@ use parquet::errors::ParquetError;
 use parquet::file::metadata::{PageIndexPolicy, ParquetMetaData, ParquetMetaDataPushDecoder};
 use roaring::RoaringTreemap;
 
+use super::guard::guarded;
 use super::storage::{REQUESTS_AT_ONCE, Storage};
 use crate::rows::{Fallbacks, Source};
 
@@ -37,10 +37,8 @@ impl Input<'_> {
         Failure::fatal(format!("cannot read {} as a Parquet file of its table: {error}", self.path))
     }
 
-    /// Calls the library, which panics at some damage. Maintenance would then stop the task again after each restart.
     fn parse<T>(&self, call: impl FnOnce() -> Result<T, ParquetError>) -> Result<T, Failure> {
-        let result = catch_unwind(AssertUnwindSafe(call)).map_err(|_| self.damaged("it is damaged"))?;
-        result.map_err(|error| self.damaged(error))
+        guarded(call).map_err(|error| self.damaged(error))
     }
 
     async fn read(&self, ranges: &[Range<u64>]) -> Result<Vec<Bytes>, Failure> {

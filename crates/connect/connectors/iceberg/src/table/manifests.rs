@@ -11,7 +11,7 @@ use klamm_connect_api::Failure;
 
 use super::Table;
 use super::adapt::{Bound, builder_of, widened};
-use crate::files::Scratch;
+use crate::files::{Scratch, guarded};
 
 /// Maximum number of files in a new manifest. A manifest is in memory as a whole, with all statistics.
 pub const ENTRIES_MAX: usize = 1000;
@@ -23,7 +23,7 @@ pub const ENTRIES_MAX: usize = 1000;
 pub async fn read_list(table: &Table, snapshot: &Snapshot) -> Result<Vec<ManifestFile>, Failure> {
     let path = snapshot.manifest_list();
     let bytes = table.storage.read(path, None).await?;
-    let list = ManifestList::parse_with_version(&bytes, table.metadata.format_version());
+    let list = guarded(|| ManifestList::parse_with_version(&bytes, table.metadata.format_version()));
     Ok(list.map_err(|error| Failure::fatal(error).context(path))?.consume_entries().into_iter().collect())
 }
 
@@ -35,8 +35,8 @@ pub async fn read_entries(table: &Table, manifest: &ManifestFile) -> Result<Vec<
     let path = &manifest.manifest_path;
     let bytes = table.storage.read(path, None).await?;
     let adapted = Bound::new(&table.metadata, manifest.partition_spec_id)?.with_header(&bytes);
-    let parsed =
-        Manifest::parse_avro(&adapted.ok_or_else(|| Failure::fatal(format!("{path} is no manifest")))?);
+    let adapted = adapted.ok_or_else(|| Failure::fatal(format!("{path} is no manifest")))?;
+    let parsed = guarded(|| Manifest::parse_avro(&adapted));
     let (entries, _) = parsed.map_err(|error| Failure::fatal(error).context(path))?.into_parts();
     let mut next_row_id = manifest.first_row_id.filter(|_| manifest.content == ManifestContentType::Data);
     let mut live = Vec::new();

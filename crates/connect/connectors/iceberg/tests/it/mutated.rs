@@ -72,13 +72,25 @@ fn a_damaged_record_is_stored_exactly_or_is_a_bad_one_randomized() {
     assert!(totals.iter().all(|total| *total > 50), "{totals:?}");
 }
 
-/// The manifests of the latest snapshot, their list, and its data files and delete files, in the order of their contents.
+/// The manifests of the latest snapshot, their list, and its data files and delete files, in this order.
 async fn files_in_use(lake: &Lake) -> Vec<PathBuf> {
     let snapshot = lake.metadata().current_snapshot().unwrap().clone();
     let (mut paths, files) = lake.contents(&snapshot).await;
     paths.push(snapshot.manifest_list().to_owned());
     paths.extend(files.iter().map(|file| file.file_path().to_owned()));
     paths.iter().map(|path| path.trim_start_matches("file://").into()).collect()
+}
+
+/// Manifests and their lists have random ids, so a seed would not repeat its case. They get an invalid name in their schema.
+fn damaged(valid: &[u8], mutator: &mut Mutator) -> Vec<u8> {
+    if valid.starts_with(b"Obj") {
+        let name = valid.windows(10).position(|bytes| bytes == b"\"manifest_").unwrap() + 1;
+        return [&valid[..name], b"+", &valid[name + 1..]].concat();
+    }
+    let mut bytes = mutator.mutated(valid, valid);
+    // With another size, most files would be refused before they are parsed.
+    bytes.resize(valid.len(), 0);
+    bytes
 }
 
 #[test]
@@ -97,10 +109,7 @@ fn a_damaged_file_fails_a_commit_without_changing_the_table_randomized() {
                 let mut mutator = Mutator::new(seed);
                 let path = mutator.pick(&files);
                 let valid = std::fs::read(path).unwrap();
-                let mut damaged = mutator.mutated(&valid, &valid);
-                // With another size, most files would be refused before they are parsed.
-                damaged.resize(valid.len(), 0);
-                std::fs::write(path, damaged).unwrap();
+                std::fs::write(path, damaged(&valid, &mut mutator)).unwrap();
                 let update = records(11, &[json!({"id": 3}), json!({"id": 4})]);
                 if lake.task(&settings).await.commit(update).await.is_err() {
                     assert_eq!(lake.metadata(), metadata);
