@@ -41,7 +41,7 @@ impl<'a> Cell<'a> {
         }
     }
 
-    /// Takes the first cell from bytes that [`Cell::write`] has made.
+    /// Takes the first cell from bytes that [`Cell::write`] has made. Inlined, because it runs for every value.
     #[inline(always)]
     pub fn read(input: &mut &'a [u8]) -> Cell<'a> {
         match take(input) {
