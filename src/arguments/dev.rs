@@ -21,18 +21,18 @@ pub struct DevArguments {
     #[arg(long, allow_hyphen_values = true, default_value_t = DEFAULT_PORT, value_parser = port)]
     #[arg(default_value_if("test", "true", "0"))]
     pub port: u16,
-    /// Port of the web console (default: 8080, or a free port if that is taken
-    /// or --port is 0); off starts none. Further nodes use free ports
+    /// Port of the web console (default: 8080, or a free port if that is taken,
+    /// or with --port 0 or --test); off starts none. Further nodes use free ports
     #[arg(long = "console-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
     #[arg(value_parser = |text: &str| service_port("--console-port", text))]
     pub console: Option<ServicePort>,
-    /// Port of the Schema Registry (default: 8081, or a free port if that is taken
-    /// or --port is 0); off starts none
+    /// Port of the Schema Registry (default: 8081, or a free port if that is taken,
+    /// or with --port 0 or --test); off starts none
     #[arg(long = "registry-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
     #[arg(value_parser = |text: &str| service_port("--registry-port", text))]
     pub registry: Option<ServicePort>,
     /// Port of the REST API for records and queues (default: 8082, or a free port if
-    /// that is taken, --port is 0 or there are several nodes); off starts none
+    /// that is taken, or with --port 0, --test or several nodes); off starts none
     #[arg(long = "rest-port", value_name = "PORT", allow_hyphen_values = true, verbatim_doc_comment)]
     #[arg(value_parser = |text: &str| service_port("--rest-port", text))]
     pub rest: Option<ServicePort>,
